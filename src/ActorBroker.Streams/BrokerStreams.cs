@@ -9,7 +9,7 @@ namespace ActorBroker.Streams;
 /// producer.</summary>
 public static class BrokerStreams
 {
-    /// <summary>How long a consumer is kept after its source has ended, for positions that are not committed yet.</summary>
+    /// <summary>How long a consumer outlives its source, so that pending offsets can be committed.</summary>
     private static readonly TimeSpan SettlePatience = TimeSpan.FromSeconds(30);
 
     /// <summary>A source whose consumer commits according to its options. A crash can lose records that are still in the stream; use a
@@ -21,7 +21,7 @@ public static class BrokerStreams
 
     /// <summary>A source of a group's records, each with an offset to commit after processing. Uncommitted records are redelivered after a
     /// crash.</summary>
-    /// <param name="options">With a <see cref="ConsumerOptions{TKey, TValue}.GroupId"/>.</param>
+    /// <param name="options">Must set <see cref="ConsumerOptions{TKey, TValue}.GroupId"/>.</param>
     public static Source<Committable<TKey, TValue>, SourceControl> CommittableSource<TKey, TValue>(
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics) =>
         client.CommittableSource(options, consumer => consumer.Subscribe(topics));
@@ -56,7 +56,7 @@ public static class BrokerStreams
         this BrokerClient client, ProducerOptions<TKey, TValue>? options = null) =>
         Flow.FromGraph(new ProduceStage<TKey, TValue, T>(() => client.CreateProducer(options)));
 
-    /// <summary>Writes records.</summary>
+    /// <summary>Produces records.</summary>
     /// <returns>Materializes to a task that is complete when all are acknowledged.</returns>
     public static Sink<ProducerRecord<TKey, TValue>, Task<Done>> ProducerSink<TKey, TValue>(this BrokerClient client, ProducerOptions<TKey, TValue>? options = null) =>
         Flow.Create<ProducerRecord<TKey, TValue>>().Select(record => (record, NotUsed.Instance)).Via(client.ProducerFlow<TKey, TValue, NotUsed>(options))
@@ -93,8 +93,13 @@ public static class BrokerStreams
     private static ConsumerOptions<TKey, TValue> Manual<TKey, TValue>(ConsumerOptions<TKey, TValue> options)
     {
         ArgumentNullException.ThrowIfNull(options);
-        return options.GroupId is null ? throw new ArgumentException("Offsets are committed for a group: set GroupId in the options.", nameof(options))
-            : options.CommitMode is null or { Interval: null } ? options with { CommitMode = CommitMode.Manual }
+        if (options.GroupId is null)
+        {
+            throw new ArgumentException("Offsets are committed for a group: set GroupId in the options.", nameof(options));
+        }
+
+        return options.CommitMode is null or { Interval: null }
+            ? options with { CommitMode = CommitMode.Manual }
             : throw new ArgumentException("The stream commits offsets itself: leave CommitMode out of the options.", nameof(options));
     }
 

@@ -3,7 +3,7 @@ using ActorBroker.Log;
 namespace ActorBroker.Streams;
 
 /// <summary>A record as seen by the operators of a <see cref="Topology"/>.</summary>
-/// <param name="Value"><c>default</c> where the record has a null.</param>
+/// <param name="Value"><c>default</c> if the record's value is null.</param>
 /// <param name="TimestampMs">Event time in Unix milliseconds. Derived events inherit it.</param>
 public readonly record struct Event<TKey, TValue>(TKey Key, TValue Value, long TimestampMs)
 {
@@ -18,6 +18,6 @@ public readonly record struct Event<TKey, TValue>(TKey Key, TValue Value, long T
 
     public DateTimeOffset Timestamp => DateTimeOffset.FromUnixTimeMilliseconds(TimestampMs);
 
-    /// <summary>Another value, with the key, time and headers of this one.</summary>
+    /// <summary>Returns an event with a new value and the same key, timestamp and headers.</summary>
     public Event<TKey, T> With<T>(T value) => new(Key, value, TimestampMs) { Headers = Headers };
 }

@@ -12,10 +12,10 @@ public sealed record Serde<T>(ISerializer<T> Serializer, IDeserializer<T> Deseri
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _written;
 
-    /// <summary>Bytes at the end of a key that do not count when its partition is chosen.</summary>
+    /// <summary>The number of trailing key bytes that the partitioner ignores.</summary>
     internal int SuffixBytes { get; init; }
 
-    /// <summary>What a first event makes of a seed. Each has one of its own: operators may change what they get.</summary>
+    /// <summary>Returns the function that aggregates a key's first event. Each call gets a copy of the seed, because aggregators may mutate it.</summary>
     internal Func<TEvent, T> First<TEvent>(T seed, Func<T, TEvent, T> add)
     {
         if (!RuntimeHelpers.IsReferenceOrContainsReferences<T>() || seed is null or string)
@@ -27,10 +27,10 @@ public sealed record Serde<T>(ISerializer<T> Serializer, IDeserializer<T> Deseri
         return value => add(Read(bytes), value);
     }
 
-    /// <summary>For people, who are told when it has changed: Utf8, Int64, Json.</summary>
+    /// <summary>The name of the format, for compatibility checks and errors: Utf8, Int64, Json.</summary>
     internal string Form => Serializer.GetType().Name.Split('`')[0].Replace("Serde", "", StringComparison.Ordinal);
 
-    /// <summary>The one that the client library has for the type; JSON, where it has none.</summary>
+    /// <summary>The client library's serde for the type, or JSON if it has none.</summary>
     internal static Serde<T> Default()
     {
         try
@@ -43,7 +43,7 @@ public sealed record Serde<T>(ISerializer<T> Serializer, IDeserializer<T> Deseri
         }
     }
 
-    /// <summary>Null for a null.</summary>
+    /// <summary>Serializes a value; null stays null.</summary>
     internal byte[]? Write(T value)
     {
         if (value is null)
@@ -57,7 +57,7 @@ public sealed record Serde<T>(ISerializer<T> Serializer, IDeserializer<T> Deseri
         return to.WrittenSpan.ToArray();
     }
 
-    /// <summary>A null always is: it deletes a key.</summary>
+    /// <summary>Whether the bytes can be deserialized. Null is always accepted, as a tombstone.</summary>
     internal bool IsReadable(byte[]? bytes)
     {
         try
@@ -71,7 +71,7 @@ public sealed record Serde<T>(ISerializer<T> Serializer, IDeserializer<T> Deseri
         }
     }
 
-    /// <exception cref="RecordFormatException">The bytes are no such value, or there are none, and the type has no null.</exception>
+    /// <exception cref="RecordFormatException">The bytes are invalid, or they are null and the type is not nullable.</exception>
     internal T Read(byte[]? bytes) =>
         bytes is not null ? Deserializer.Deserialize(bytes)
         : HasNull ? default!

@@ -8,13 +8,13 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace ActorBroker.Streams;
 
-/// <summary>How types are written that the client has no serializer for. State is written and read again with each event: what would not come back as it was is refused.</summary>
+/// <summary>JSON options for types without a client serializer. State is serialized and deserialized for every event, so types that would not round-trip are rejected.</summary>
 internal static class SerdeOptions
 {
     private const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
-    private const string Instead = "or say with topology.Use how it is written";
+    private const string Instead = "or register a serde with topology.Use";
 
-    /// <summary>With fields: a tuple has nothing else. Names in any case: other producers write <c>userId</c>.</summary>
+    /// <summary>Includes fields, because tuples have no properties. Ignores case, because other producers write <c>userId</c>.</summary>
     public static readonly JsonSerializerOptions Json = new(JsonSerializerOptions.Default)
     {
         IncludeFields = true,
@@ -22,7 +22,7 @@ internal static class SerdeOptions
         TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { SetHiddenProperties, RefuseWhatIsLost } },
     };
 
-    /// <summary><c>{ get; private set; }</c> and <c>{ get; }</c> are read back, too.</summary>
+    /// <summary>Also deserializes <c>{ get; private set; }</c> and <c>{ get; }</c> properties.</summary>
     private static void SetHiddenProperties(JsonTypeInfo type)
     {
         foreach (var property in type.Kind == JsonTypeInfoKind.Object ? type.Properties.Where(IsOnlyWritten) : [])
@@ -38,7 +38,7 @@ internal static class SerdeOptions
     {
         if (type.Type.IsGenericType && type.Type.GetGenericTypeDefinition() is var open && (open == typeof(Stack<>) || open == typeof(ConcurrentStack<>) || open == typeof(ImmutableStack<>)))
         {
-            throw new NotSupportedException($"a {type.Type.Name} comes back from JSON in reverse: use a list, {Instead}");
+            throw new NotSupportedException($"a {type.Type.Name} is deserialized from JSON in reverse order: use a list, {Instead}");
         }
 
         if (type.Kind != JsonTypeInfoKind.Object)
@@ -49,18 +49,18 @@ internal static class SerdeOptions
         if (type.Properties.Any(IsOnlyWritten) && Array.Find(type.Type.GetFields(Hidden), IsUndeclared) is { } field)
         {
             type.OnDeserialized = _ => throw new NotSupportedException(
-                $"the field {field.Name} of {type.Type.Name} does not come back from JSON: mark it [JsonInclude], or [JsonIgnore] if it need not, {Instead}");
+                $"the field {field.Name} of {type.Type.Name} is lost in JSON: mark it [JsonInclude], or [JsonIgnore] if it is not state, {Instead}");
         }
 
         if (!type.Type.IsSealed && type.PolymorphismOptions is null)
         {
             type.OnSerializing += value => _ = value.GetType() == type.Type ? value : throw new NotSupportedException(
-                $"a {value.GetType().Name} would come back from JSON as a {type.Type.Name}: mark that with [JsonDerivedType], {Instead}");
+                $"a {value.GetType().Name} would be deserialized from JSON as a {type.Type.Name}: mark that type with [JsonDerivedType], {Instead}");
         }
     }
 
     private static bool IsOnlyWritten(JsonPropertyInfo property) => property is { Get: not null, Set: null, AssociatedParameter: null };
 
-    /// <summary>Nobody has said whether it is state.</summary>
+    /// <summary>Whether the field has no JSON attribute that says if it is part of the state.</summary>
     private static bool IsUndeclared(FieldInfo field) => !field.IsDefined(typeof(CompilerGeneratedAttribute)) && !field.IsDefined(typeof(JsonAttribute));
 }

@@ -4,7 +4,7 @@ namespace ActorBroker.Streams;
 /// <param name="Gap">Inactivity that ends a session.</param>
 public sealed record SessionWindow(TimeSpan Gap)
 {
-    /// <summary>How much longer a session waits for events that come late.</summary>
+    /// <summary>Extra time to wait for late events.</summary>
     public TimeSpan GracePeriod { get; private init; }
 
     internal long GapMs => (long)Gap.TotalMilliseconds;

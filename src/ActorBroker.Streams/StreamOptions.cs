@@ -10,7 +10,7 @@ public sealed record StreamOptions
     /// <see cref="Client.ProducerFencedException"/>.</summary>
     public string? InstanceId { get; init; }
 
-    /// <summary>How long a transaction may take: longer than the processing of one record and a commit.</summary>
+    /// <summary>The transaction timeout. It must exceed the time to process one record and commit.</summary>
     public TimeSpan TransactionTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Maximum time for an operator to process one record; at most five seconds during shutdown. Exceeding it ends the run with
@@ -30,10 +30,10 @@ public sealed record StreamOptions
     /// <summary>Enables interactive queries.</summary>
     public StreamStores? Stores { get; init; }
 
-    /// <summary>Names a process that has no name.</summary>
+    /// <summary>Generates the member name of an instance without an <see cref="InstanceId"/>.</summary>
     internal Func<Guid> NewId { get; init; } = Guid.NewGuid;
 
-    /// <summary>How often records are deleted that were sent to another key, and read there.</summary>
+    /// <summary>How often consumed records are deleted from repartition topics.</summary>
     internal TimeSpan SweepInterval { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The clock for timeouts and intervals. Event time comes from the records.</summary>

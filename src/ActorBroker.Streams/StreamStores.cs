@@ -13,7 +13,7 @@ namespace ActorBroker.Streams;
 /// ?from=KEY&amp;to=KEY&amp;limit=100.</remarks>
 public sealed class StreamStores
 {
-    /// <summary>Keys in one answer of a member.</summary>
+    /// <summary>The maximum number of keys in one response.</summary>
     internal const int PageMax = 10_000;
 
     private const int Page = 1000;
@@ -26,7 +26,7 @@ public sealed class StreamStores
     private volatile StoreReader? _reader;
 
     /// <param name="listen">Bind address as host:port; port 0 takes the first free one from 9700. See <see cref="Credential"/>.</param>
-    /// <param name="advertise">host:port by which the others reach it; null: the same. Another name than that of <paramref name="listen"/> needs 0.0.0.0 there.</param>
+    /// <param name="advertise">The host:port that other instances connect to; by default the bind address. If the host differs, <paramref name="listen"/> must use 0.0.0.0.</param>
     /// <param name="timeout">Time that a query waits during a rebalance. Default: 10 s.</param>
     public StreamStores(string listen = "127.0.0.1:0", string? advertise = null, TimeSpan? timeout = null)
     {
@@ -53,10 +53,10 @@ public sealed class StreamStores
     /// <summary>The advertised host:port; null while the topology is not running.</summary>
     public string? Address => _run?.Address;
 
-    /// <summary>The value of a key.</summary>
-    /// <returns>Not found: the table does not have the key.</returns>
+    /// <summary>Looks up a key.</summary>
+    /// <returns>Whether the table has the key, and its value.</returns>
     /// <exception cref="BrokerTimeoutException">No instance has the key's partition ready.</exception>
-    /// <exception cref="InvalidOperationException">The topology does not run here.</exception>
+    /// <exception cref="InvalidOperationException">The topology is not running with this object.</exception>
     public async Task<(bool IsFound, TValue? Value)> GetAsync<TKey, TValue>(EventTable<TKey, TValue> table, TKey key, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(table);
@@ -81,16 +81,16 @@ public sealed class StreamStores
         return ReadAsync(table, [], null, ct);
     }
 
-    /// <summary>Listens, and finds the other members, until it is disposed.</summary>
-    /// <param name="topics">Of its stores.</param>
-    /// <exception cref="InvalidOperationException">It is used by another run, or cannot listen.</exception>
+    /// <summary>Serves queries and tracks the other members, until the result is disposed.</summary>
+    /// <param name="topics">The stores' topics.</param>
+    /// <exception cref="InvalidOperationException">Another run uses this object, or the port cannot be bound.</exception>
     internal async Task<IAsyncDisposable> OpenAsync(
         Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, BrokerClient client, TimeProvider clock,
         ILoggingAdapter log)
     {
         if (_run is not null)
         {
-            throw new InvalidOperationException($"Its {nameof(StreamStores)} belong to another run of a topology: each needs its own.");
+            throw new InvalidOperationException($"This {nameof(StreamStores)} is in use by another run of a topology: each run needs its own.");
         }
 
         var endpoint = await StoreEndpoint.OpenAsync(this, topology, _host, _port > 0 ? _port : FirstPort, triesMax: _port > 0 ? 1 : 1000)
@@ -106,13 +106,13 @@ public sealed class StreamStores
         return router;
     }
 
-    /// <summary>The topology does not run here any more.</summary>
+    /// <summary>Called when the topology has stopped.</summary>
     internal void Close() => _run = null;
 
-    /// <summary>Who answers here; null: nobody.</summary>
+    /// <summary>Sets the reader of the local stores; null while no worker is running.</summary>
     internal void Answer(StoreReader? reader) => _reader = reader;
 
-    /// <summary>What this process has itself.</summary>
+    /// <summary>Executes a query against the local stores only.</summary>
     internal Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>?> ReadHereAsync(StoreQuery query) =>
         _reader?.Invoke(query) ?? Task.FromResult<IReadOnlyList<KeyValuePair<byte[], byte[]>>?>(null);
 
@@ -124,7 +124,7 @@ public sealed class StreamStores
         return found.Count == 0 ? null : found[0].Value;
     }
 
-    /// <param name="end">Null: to the last one.</param>
+    /// <param name="end">Null for no upper bound.</param>
     internal async IAsyncEnumerable<KeyValuePair<byte[], byte[]>> ReadAsync(StoreNode store, byte[] from, byte[]? end, [EnumeratorCancellation] CancellationToken ct)
     {
         var run = Running;
@@ -163,7 +163,7 @@ public sealed class StreamStores
         }
     }
 
-    private Run Running => _run ?? throw new InvalidOperationException($"The topology does not run here: pass this in {nameof(StreamOptions)}.{nameof(StreamOptions.Stores)}, and ask while it runs.");
+    private Run Running => _run ?? throw new InvalidOperationException($"The topology is not running: pass this object in {nameof(StreamOptions)}.{nameof(StreamOptions.Stores)}, and query while it runs.");
 
     private async IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadAsync<TKey, TValue>(EventTable<TKey, TValue> table, byte[] from, byte[]? end, [EnumeratorCancellation] CancellationToken ct)
     {
@@ -192,11 +192,11 @@ public sealed class StreamStores
 
     internal static string OrderRule(string from, string to) => $"{from} sorts after {to}: keys are in the order of their bytes, where negative numbers come after positive ones.";
 
-    /// <summary>The next key that there can be.</summary>
+    /// <summary>The smallest key that is greater than this one.</summary>
     internal static byte[] After(byte[] key) => [.. key, 0];
 
-    /// <summary>While a topology runs.</summary>
-    /// <param name="Topics">Of its stores.</param>
-    /// <param name="AskAsync">Has whoever has a partition answer.</param>
+    /// <summary>The state of a running topology.</summary>
+    /// <param name="Topics">The stores' topics.</param>
+    /// <param name="AskAsync">Routes a query to the partition's owner.</param>
     private sealed record Run(Topology Topology, IReadOnlyDictionary<string, TopicDescription> Topics, string Address, Func<StoreQuery, CancellationToken, Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>>> AskAsync);
 }

@@ -1,15 +1,15 @@
 namespace ActorBroker.Streams;
 
-/// <summary>Windows of time that all have the same size.</summary>
+/// <summary>Time windows of a fixed size.</summary>
 /// <param name="Every">The advance between window starts; zero for sliding windows.</param>
 public sealed record TimeWindow(TimeSpan Size, TimeSpan Every)
 {
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>Nobody waits for the result of a longer one.</summary>
+    /// <summary>A sanity limit of 100 years.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromDays(36_500);
 
-    /// <summary>How long after its end a window takes events that come late.</summary>
+    /// <summary>How long after its end a window still accepts late events.</summary>
     public TimeSpan GracePeriod { get; private init; }
 
     internal bool IsSliding => Every == TimeSpan.Zero;
@@ -42,7 +42,7 @@ public sealed record TimeWindow(TimeSpan Size, TimeSpan Every)
     }
 }
 
-/// <summary>Windows that follow each other: each event is in one.</summary>
+/// <summary>Adjacent windows that do not overlap: each event is in exactly one.</summary>
 public static class Tumbling
 {
     public static TimeWindow Of(TimeSpan size) => TimeWindow.Of(size, size);
@@ -54,20 +54,20 @@ public static class Hopping
     public static TimeWindow Of(TimeSpan size, TimeSpan every) => TimeWindow.Of(size, every);
 }
 
-/// <summary>One window for each event, which ends with it: "in the last ten minutes", at any time. An event that comes late changes the windows of those that happened soon after it.</summary>
-/// <remarks>All events of a window are kept, and its result is made anew from them: for keys with some hundred events in a window, and not for millions.</remarks>
+/// <summary>One window per event, ending at its timestamp, as in "the last ten minutes". An out-of-order event also updates the windows of the events shortly after it.</summary>
+/// <remarks>All events of a window are stored, and each result is recomputed from them. This suits hundreds of events per key and window, not millions.</remarks>
 public static class Sliding
 {
-    /// <param name="size">From the first event of a window to the last one, both of which are in it.</param>
+    /// <param name="size">The length of a window. Both ends are inclusive.</param>
     public static TimeWindow Of(TimeSpan size) => TimeWindow.Checked(size, TimeSpan.Zero);
 }
 
 /// <summary>When a window emits its result.</summary>
 public enum Emit
 {
-    /// <summary>With each event: the result so far.</summary>
+    /// <summary>After each event, with the result so far.</summary>
     OnUpdate,
 
-    /// <summary>Once, when its time and its grace period are over.</summary>
+    /// <summary>Once, when the window and its grace period have ended.</summary>
     OnClose,
 }

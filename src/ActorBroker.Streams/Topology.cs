@@ -12,10 +12,10 @@ using Akka.Actor;
 namespace ActorBroker.Streams;
 
 /// <summary>Describes a stream application: its sources, operators and sinks.</summary>
-/// <remarks>Build it on one thread. It can be run several times then, in one process or in many, which share the work.</remarks>
+/// <remarks>Build it on one thread. It can then be run several times, in one process or many, and the instances share the work.</remarks>
 public sealed partial class Topology
 {
-    /// <summary>Of the <see cref="System.Diagnostics.ActivitySource"/> that has the spans of traced records, for an application's OpenTelemetry: <c>AddSource(Topology.ActivitySourceName)</c>.</summary>
+    /// <summary>The name of the <see cref="System.Diagnostics.ActivitySource"/> for the spans of traced records. Register it with OpenTelemetry: <c>AddSource(Topology.ActivitySourceName)</c>.</summary>
     public const string ActivitySourceName = "ActorBroker.Streams";
 
     private static readonly MethodInfo WindowedOf = typeof(Topology).GetMethod(nameof(SerdeOfWindowed), BindingFlags.Instance | BindingFlags.NonPublic)!;
@@ -43,30 +43,30 @@ public sealed partial class Topology
 
     internal List<StoreNode> Stores { get; } = [];
 
-    /// <summary>Of global tables.</summary>
+    /// <summary>The stores of the global tables.</summary>
     internal List<StoreNode> Globals { get; } = [];
 
-    /// <summary>Topics for what is late or cannot be processed: the topology's own, which nobody needs to have created.</summary>
+    /// <summary>The topics for late events and dead letters, which the topology creates itself.</summary>
     internal HashSet<string> OwnSinks { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Topics that it writes for others.</summary>
+    /// <summary>The output topics.</summary>
     internal HashSet<string> Sinks { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Says in which form the content of stores is, and which run is the newest of its name.</summary>
+    /// <summary>The topic with the stores' formats and the claims of instance IDs.</summary>
     internal string FormsTopic => $"{Name}-topology";
 
-    /// <summary>Says who runs it, and what they have.</summary>
+    /// <summary>The topic with the members' reports.</summary>
     internal string MembersTopic => Name + OwnNames.MembersSuffix;
 
     internal string ChangelogOf(string store) => $"{Name}-{store}-changelog";
 
-    /// <summary>By the names of their stores.</summary>
+    /// <summary>The tables, by store name.</summary>
     internal SortedDictionary<string, IStoreTable> Tables { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The operators in the order in which they were built, but for those that only read or write a topic.</summary>
+    /// <summary>The operators in order of construction, excluding sources and sinks.</summary>
     internal List<(Part Part, string Operator)> Operators { get; } = [];
 
-    /// <summary>Who writes <see cref="Sinks"/>, and the topics for what is late.</summary>
+    /// <summary>The subtopologies that write the <see cref="Sinks"/> and the topics for late events.</summary>
     internal List<(Part Part, string Topic)> Outlets { get; } = [];
 
     internal KeyPartitioner Partitioner { get; } = new();
@@ -85,9 +85,8 @@ public sealed partial class Topology
         return this;
     }
 
-    /// <summary>Writes records that cannot be processed to a topic, with headers that say why (<c>dead-letter.reason</c>, <c>.origin</c>, <c>.attempt</c>, <c>.time</c>), and goes on. Without it, the
-    /// stream ends with a <see cref="StreamException"/>.</summary>
-    /// <param name="topic">Null: NAME-dead-letters.</param>
+    /// <summary>Writes records that fail to a dead-letter topic, and continues. The headers <c>dead-letter.reason</c>, <c>.origin</c>, <c>.attempt</c> and <c>.time</c> describe the failure. Without this, the run ends with a <see cref="StreamException"/>.</summary>
+    /// <param name="topic">Default: NAME-dead-letters.</param>
     public Topology WithDeadLetters(string? topic = null)
     {
         DeadLetterTopic = topic ?? Name + OwnNames.DeadLettersSuffix;
@@ -105,7 +104,7 @@ public sealed partial class Topology
 
     /// <summary>Sets how long a partition must be idle before the wall clock advances its event time. The default is zero; raise it for
     /// backfills.</summary>
-    /// <param name="quiet">0 or more. <see cref="Timeout.InfiniteTimeSpan"/>: never; the last windows stay open then.</param>
+    /// <param name="quiet">Zero or more. With <see cref="Timeout.InfiniteTimeSpan"/>, the last windows stay open indefinitely.</param>
     public Topology IdleAfter(TimeSpan quiet)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(quiet, Timeout.InfiniteTimeSpan);
@@ -121,7 +120,7 @@ public sealed partial class Topology
         return stream;
     }
 
-    /// <summary>The newest value of each key of a topic, which is compacted, or small. A null deletes the key.</summary>
+    /// <summary>Reads a compacted or small topic as a table of each key's latest value. A tombstone deletes the key.</summary>
     public EventTable<TKey, TValue> Table<TKey, TValue>(string topic)
     {
         Take(topic, "a topic is read once: keep its stream or table in a variable");
@@ -146,7 +145,7 @@ public sealed partial class Topology
     }
 
     /// <summary>Runs one instance until cancelled. Instances share the partitions, so run several to use more cores.</summary>
-    /// <param name="system">Its client has the addresses of the brokers.</param>
+    /// <param name="system">The actor system whose client is configured with the brokers' addresses.</param>
     /// <param name="ct">Stops the instance after committing its work.</param>
     /// <exception cref="StreamException">A record failed and dead letters are off, or an operator timed out.</exception>
     /// <exception cref="BrokerException">A topic is missing, or a broker returned a non-retriable error.</exception>
@@ -159,10 +158,10 @@ public sealed partial class Topology
         return StreamRunner.RunAsync(this, system, options, ct);
     }
 
-    /// <summary>The operators, one a line, in the order in which they were built.</summary>
+    /// <summary>The operators, one per line, in order of construction.</summary>
     public override string ToString() => _text.ToString();
 
-    /// <summary>All topics that it writes, its changelogs among them.</summary>
+    /// <summary>All topics that it writes, including changelogs.</summary>
     internal IEnumerable<string> Written => Sinks.Concat(OwnSinks).Concat(Sources.Where(source => source.WrittenBy is not null).Select(source => source.Topic))
         .Concat(Stores.Where(store => !store.IsSource).Select(store => store.Topic));
 
@@ -188,7 +187,7 @@ public sealed partial class Topology
     }
 
     /// <param name="suffixBytes">See <see cref="KeyPartitioner.Note"/>.</param>
-    /// <returns>What writes it, for messages.</returns>
+    /// <returns>The operator's name, for error messages.</returns>
     internal string AddSink(string topic, Part part, int suffixBytes)
     {
         TopicNameRule.Require(topic);
@@ -198,10 +197,10 @@ public sealed partial class Topology
         return Tell($"to {topic}");
     }
 
-    /// <summary>A topic by which one part tells another something.</summary>
+    /// <summary>Adds an internal topic through which one subtopology sends records to another.</summary>
     internal void AddOwnSource(string topic, Part part, Part writtenBy, Func<TaskScope, Action<Arrived>> open)
     {
-        Take(topic, "each topic of its own has another name");
+        Take(topic, "each internal topic needs a unique name");
         Sources.Add(new SourceNode(topic, part, open, writtenBy));
     }
 
@@ -214,7 +213,7 @@ public sealed partial class Topology
                 $"'{name}' is not a valid store name: use 1 to 100 letters, digits, '.', '_' and '-'.", nameof(name));
         }
 
-        Take(name, "each store has a name of its own");
+        Take(name, "each store needs a unique name");
         var store = new StoreNode(name, part, ChangelogOf(name), IsSource: false, form, IsOrdered: isOrdered) { Origin = origin };
         Stores.Add(store);
         part.NeedKeysTogether(name);
@@ -234,8 +233,8 @@ public sealed partial class Topology
         return (Serde<T>)serde;
     }
 
-    /// <summary>A name for an operator that has none, for messages: the second <c>where</c> is <c>where 2</c>.</summary>
-    /// <param name="part">That it works in; null: it only reads or writes a topic.</param>
+    /// <summary>Registers an operator and returns its name for error messages: the second <c>where</c> is <c>where 2</c>.</summary>
+    /// <param name="part">Its subtopology; null for a source or sink.</param>
     internal string Tell(string what, Part? part = null)
     {
         if (part is not null)

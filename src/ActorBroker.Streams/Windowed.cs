@@ -4,8 +4,8 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Streams;
 
-/// <summary>A key in a window of time.</summary>
-/// <param name="End">Exclusive; of a session and a sliding window, the time of its last event.</param>
+/// <summary>A key and its time window.</summary>
+/// <param name="End">Exclusive, except for session and sliding windows, where it is the last event's timestamp.</param>
 public readonly record struct Windowed<TKey>(TKey Key, DateTimeOffset Start, DateTimeOffset End)
 {
     internal Windowed(TKey key, long startMs, long endMs)
@@ -14,10 +14,10 @@ public readonly record struct Windowed<TKey>(TKey Key, DateTimeOffset Start, Dat
     }
 }
 
-/// <summary>The key's bytes, then start and end in milliseconds since 1970, eight bytes each, big-endian.</summary>
+/// <summary>The key's bytes, then the start and end in Unix milliseconds, each as eight big-endian bytes.</summary>
 internal sealed class WindowedSerde<TKey>(Serde<TKey> key) : ISerializer<Windowed<TKey>>, IDeserializer<Windowed<TKey>>
 {
-    /// <summary>Behind the key. Windows of a key go to the partition of the key.</summary>
+    /// <summary>The size of the suffix. The partitioner ignores it, so that all windows of a key share a partition.</summary>
     private const int TimesBytes = 2 * sizeof(long);
 
     public static Serde<Windowed<TKey>> Of(Serde<TKey> key)

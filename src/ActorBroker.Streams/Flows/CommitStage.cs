@@ -7,8 +7,8 @@ using Akka.Streams.Stage;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Commits positions, one commit at a time: those that come meanwhile go together in the next one.</summary>
-/// <remarks>The value that it materializes to is complete when the last of them is committed.</remarks>
+/// <summary>Commits offsets with one commit in flight. Offsets that arrive in the meantime are batched into the next commit.</summary>
+/// <remarks>The materialized task completes when the last offset is committed.</remarks>
 internal sealed class CommitStage : GraphStageWithMaterializedValue<SinkShape<CommittableOffset>, Task<Done>>
 {
     private readonly Inlet<CommittableOffset> _in = new("offsets");
@@ -23,7 +23,7 @@ internal sealed class CommitStage : GraphStageWithMaterializedValue<SinkShape<Co
 
     private sealed class Logic : InGraphStageLogic
     {
-        /// <summary>Positions that wait; more stay with who sends them.</summary>
+        /// <summary>The number of pending offsets at which the stage applies backpressure.</summary>
         private const int WaitingMax = 10_000;
 
         private readonly Inlet<CommittableOffset> _in;
@@ -72,7 +72,7 @@ internal sealed class CommitStage : GraphStageWithMaterializedValue<SinkShape<Co
             }
         }
 
-        /// <summary>What waits is committed first.</summary>
+        /// <summary>Completes only after the pending offsets are committed.</summary>
         public override void OnUpstreamFinish()
         {
             if (!_isCommitting)
@@ -132,7 +132,7 @@ internal sealed class CommitStage : GraphStageWithMaterializedValue<SinkShape<Co
         {
             _isCommitting = false;
 
-            // The group has given partitions to somebody else: their records come again there. All else is told.
+            // After a GroupException the partitions belong to another member, which receives the records again. Any other error fails the stream.
             if (failure is not (null or GroupException))
             {
                 _done.TrySetException(failure);

@@ -10,12 +10,12 @@ public sealed class CommittableOffset
 
     public TopicPartition Partition { get; }
 
-    /// <summary>Of the next record to read.</summary>
+    /// <summary>The offset of the next record to read.</summary>
     public Offset Next { get; }
 
     internal ConsumerHold Hold { get; }
 
-    /// <summary>Commits this position alone. <see cref="BrokerStreams.CommitSink"/> puts together those that wait.</summary>
+    /// <summary>Commits only this offset. <see cref="BrokerStreams.CommitSink"/> batches commits instead.</summary>
     /// <exception cref="Client.GroupException">The commit was rejected, because the partition was reassigned.</exception>
     public Task CommitAsync() => Hold.CommitAsync([new(Partition, Next)]);
 

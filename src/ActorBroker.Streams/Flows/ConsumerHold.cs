@@ -4,10 +4,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Keeps a stream's consumer alive after its source has ended, for as long as positions of records that it gave out may still be committed.</summary>
-/// <remarks>Safe from any thread.</remarks>
-/// <param name="commit">Commits offsets of next records.</param>
-/// <param name="dispose">Ends the consumer, which leaves its group.</param>
+/// <summary>Keeps a stream's consumer open after its source has ended, while the offsets of emitted records may still be committed.</summary>
+/// <remarks>Thread-safe.</remarks>
+/// <param name="commit">Commits the offsets of the next records to read.</param>
+/// <param name="dispose">Closes the consumer, which leaves its group.</param>
 internal sealed class ConsumerHold(
     Func<IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>>, Task> commit, Func<ValueTask> dispose, TimeSpan patience, TimeProvider clock)
 {
@@ -16,7 +16,7 @@ internal sealed class ConsumerHold(
     private int _committers;
     private volatile bool _isSourceOver;
 
-    /// <summary>The position behind a record that is given out now.</summary>
+    /// <summary>Tracks the offset after a record that is being emitted.</summary>
     public CommittableOffset Give(TopicPartition partition, Offset next)
     {
         _open[partition] = next;
@@ -34,10 +34,10 @@ internal sealed class ConsumerHold(
         LookWhetherSettled();
     }
 
-    /// <summary>A part of the stream commits, from now on until <see cref="Leave"/>.</summary>
+    /// <summary>Registers a stage that commits offsets, until it calls <see cref="Leave"/>.</summary>
     public void Join() => Interlocked.Increment(ref _committers);
 
-    /// <summary>It has committed all that came to it, and nothing more comes.</summary>
+    /// <summary>Unregisters a committing stage that has finished.</summary>
     public void Leave()
     {
         if (Interlocked.Decrement(ref _committers) == 0 && _isSourceOver)
@@ -46,8 +46,8 @@ internal sealed class ConsumerHold(
         }
     }
 
-    /// <summary>The source has ended: ends the consumer when all is committed, when those that commit have ended, or after a while.</summary>
-    /// <param name="hasFailed">The whole stream has: what is not committed comes again, the sooner the better.</param>
+    /// <summary>Called when the source ends. Closes the consumer once all offsets are committed, all committers have finished, or the timeout expires.</summary>
+    /// <param name="hasFailed">Closes at once, so that the uncommitted records of a failed stream are redelivered sooner.</param>
     public async Task ReleaseAsync(bool hasFailed)
     {
         _isSourceOver = true;

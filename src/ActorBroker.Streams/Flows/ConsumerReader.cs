@@ -2,12 +2,12 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Streams;
 
-/// <summary>A consumer that reads, and who keeps it.</summary>
+/// <summary>A subscribed or assigned consumer, and the object that controls its lifetime.</summary>
 internal sealed record OpenConsumer<TKey, TValue>(Consumer<TKey, TValue> Consumer, ConsumerHold Hold);
 
-/// <summary>Reads a consumer's records one by one for a stage, which must not wait.</summary>
+/// <summary>Reads a consumer's records one at a time without blocking the stage.</summary>
 /// <remarks>Owner: the stage.</remarks>
-/// <param name="onNext">Called from any thread, when a record that was not there at once has come, or has not.</param>
+/// <param name="onNext">Called on any thread when a read completes asynchronously.</param>
 internal sealed class ConsumerReader<TKey, TValue>(OpenConsumer<TKey, TValue> open, SourceControl control, Action<Task<bool>> onNext)
 {
     private readonly IAsyncEnumerator<ConsumeResult<TKey, TValue>> _records = open.Consumer.GetAsyncEnumerator(control.Stopping);
@@ -19,8 +19,8 @@ internal sealed class ConsumerReader<TKey, TValue>(OpenConsumer<TKey, TValue> op
 
     public ConsumeResult<TKey, TValue> Current => _records.Current;
 
-    /// <summary>Asks for the next record.</summary>
-    /// <returns>Null: it is told later.</returns>
+    /// <summary>Starts reading the next record.</summary>
+    /// <returns>The completed read, or null if its result will be passed to the callback.</returns>
     public Task<bool>? TryNext()
     {
         if (control.Stopping.IsCancellationRequested)
@@ -28,7 +28,7 @@ internal sealed class ConsumerReader<TKey, TValue>(OpenConsumer<TKey, TValue> op
             return Task.FromCanceled<bool>(control.Stopping);
         }
 
-        _waiting = _records.MoveNextAsync().AsTask();    // of one that is complete: one task for all
+        _waiting = _records.MoveNextAsync().AsTask();    // allocates nothing if the read has completed
         if (_waiting.IsCompletedSuccessfully)
         {
             return _waiting;
@@ -38,7 +38,7 @@ internal sealed class ConsumerReader<TKey, TValue>(OpenConsumer<TKey, TValue> op
         return null;
     }
 
-    /// <summary>Stops reading; the consumer ends when what it gave out is settled, or at once after a failure.</summary>
+    /// <summary>Stops reading. The consumer closes once the emitted records are committed, or at once after a failure.</summary>
     public void End(bool hasFailed) => _ = EndAsync(hasFailed);
 
     private async Task TellAsync(Task<bool> next)

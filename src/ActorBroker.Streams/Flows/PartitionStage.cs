@@ -6,8 +6,8 @@ using Akka.Streams.Stage;
 
 namespace ActorBroker.Streams;
 
-/// <summary>A source of sources, one for each partition that a member of a group has.</summary>
-/// <param name="open">Makes the consumer, which reads already, and calls that when partitions are taken away.</param>
+/// <summary>Emits one source for each partition that is assigned to a group member.</summary>
+/// <param name="open">Creates a subscribed consumer with the given revocation handler.</param>
 internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, Task>, OpenConsumer<TKey, TValue>> open)
     : GraphStageWithMaterializedValue<SourceShape<PartitionSource<TKey, TValue>>, SourceControl>
 {
@@ -23,7 +23,7 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
 
     private sealed class Logic : OutGraphStageLogic
     {
-        /// <summary>Records that wait for one partition's stream, before its consumer is told to pause.</summary>
+        /// <summary>The number of buffered records at which a partition is paused.</summary>
         private const int WaitingMax = 1000;
 
         private readonly Outlet<PartitionSource<TKey, TValue>> _out;
@@ -90,7 +90,7 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
             }
         }
 
-        /// <summary>Takes what is there, for whichever partition: those that have enough are paused, so that this ends.</summary>
+        /// <summary>Reads all available records. The loop ends because partitions with a full buffer are paused.</summary>
         private void Read()
         {
             while (_reader!.TryNext() is { } next)
@@ -102,7 +102,7 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
             }
         }
 
-        /// <returns>False: nothing more comes.</returns>
+        /// <returns>False if the stage has ended.</returns>
         private bool OnNext(Task<bool> next)
         {
             if (next.IsFaulted)
@@ -188,7 +188,7 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
                 }
             }
 
-            /// <summary>What waits comes again, to whoever has the partition then.</summary>
+            /// <summary>Drops the buffered records, which are redelivered to the partition's next owner.</summary>
             public void End()
             {
                 _isOver = true;
@@ -212,7 +212,7 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
                 _to.Push(BrokerStreams.Give(_logic._reader!.Hold, record));
             }
 
-            /// <summary>Its stream wants no more: the partition is not read on, and stays with this member.</summary>
+            /// <summary>The substream was cancelled. Its partition stays assigned to this member, but paused.</summary>
             private void OnCancelled()
             {
                 _isOver = true;

@@ -4,7 +4,7 @@ using Akka.Streams.Stage;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Writes records with a producer of its own, which ends with the stream.</summary>
+/// <summary>Produces records with a dedicated producer, which is closed when the stream ends.</summary>
 internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>> open)
     : GraphStage<FlowShape<(ProducerRecord<TKey, TValue> Record, T With), (RecordMetadata Written, T With)>>
 {
@@ -17,7 +17,7 @@ internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>>
 
     private sealed class Logic : InAndOutGraphStageLogic
     {
-        /// <summary>Records that are under way; the producer has limits of its own, in bytes.</summary>
+        /// <summary>The maximum number of records in flight. The producer separately limits their bytes.</summary>
         private const int UnderWayMax = 10_000;
 
         private readonly ProduceStage<TKey, TValue, T> _stage;

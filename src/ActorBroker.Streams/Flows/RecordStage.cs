@@ -4,9 +4,9 @@ using Akka.Streams.Stage;
 
 namespace ActorBroker.Streams;
 
-/// <summary>A source of a consumer's records, one for each that is asked for.</summary>
-/// <param name="open">Makes the consumer, which reads already.</param>
-/// <param name="give">What the stream gets of a record.</param>
+/// <summary>A source that emits a consumer's records on demand.</summary>
+/// <param name="open">Creates a subscribed or assigned consumer.</param>
+/// <param name="give">Maps a record to the emitted element.</param>
 internal sealed class RecordStage<TKey, TValue, TOut>(
     Func<OpenConsumer<TKey, TValue>> open, Func<ConsumerHold, ConsumeResult<TKey, TValue>, TOut> give) : GraphStageWithMaterializedValue<SourceShape<TOut>, SourceControl>
 {
@@ -59,7 +59,7 @@ internal sealed class RecordStage<TKey, TValue, TOut>(
         {
             if (_reader is null)
             {
-                _control.End();    // there is no consumer: making it has failed
+                _control.End();    // creating the consumer failed
             }
             else
             {

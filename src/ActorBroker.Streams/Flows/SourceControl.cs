@@ -1,7 +1,7 @@
 namespace ActorBroker.Streams;
 
 /// <summary>The materialized value of a source, for a graceful shutdown.</summary>
-/// <remarks>Safe from any thread.</remarks>
+/// <remarks>Thread-safe.</remarks>
 public sealed class SourceControl
 {
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -9,14 +9,14 @@ public sealed class SourceControl
 
     internal SourceControl()
     {
-        var stop = new CancellationTokenSource();    // without a timer, it is garbage like any other
+        var stop = new CancellationTokenSource();    // it has no timer, so it needs no disposal
         (Stopping, _cancel) = (stop.Token, stop.CancelAsync);
     }
 
-    /// <summary>When the source has ended, what it gave out is committed, and its consumer has left the group.</summary>
+    /// <summary>Completes when the source has ended, the emitted records are committed, and the consumer has left the group.</summary>
     public Task Ended => _ended.Task;
 
-    /// <summary>For the source: it is to take no more records.</summary>
+    /// <summary>Signals the source to stop consuming.</summary>
     internal CancellationToken Stopping { get; }
 
     /// <summary>Stops consuming, and lets the stream drain.</summary>

@@ -3,8 +3,8 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Queries;
 
-/// <summary>Counts the records that go from topics into the parts of a topology, and from these into topics.</summary>
-/// <remarks>Owner: the worker. Records come in runs of one topic: counting one is a comparison and an addition.</remarks>
+/// <summary>Counts the records that each subtopology reads from and writes to each topic.</summary>
+/// <remarks>Owner: the worker. Consecutive records usually share a topic, so the last counter is cached.</remarks>
 internal sealed class EdgeCounts(Topology topology)
 {
     private readonly Dictionary<string, StrongBox<long>> _read = [];
@@ -12,7 +12,7 @@ internal sealed class EdgeCounts(Topology topology)
     private (string? Topic, StrongBox<long> Count) _lastRead;
     private (Part? Part, string? Topic, StrongBox<long> Count) _lastWritten;
 
-    /// <summary>A topic is read by one part only.</summary>
+    /// <summary>Counts a consumed record. Only one subtopology reads each topic.</summary>
     public void Read(string topic)
     {
         if (_lastRead.Topic != topic) _lastRead = (topic, CountOf(_read, topic));
@@ -25,8 +25,8 @@ internal sealed class EdgeCounts(Topology topology)
         _lastWritten.Count.Value++;
     }
 
-    /// <summary>The parts, with what was counted since the last call.</summary>
-    /// <param name="seconds">Since then.</param>
+    /// <summary>Reports each subtopology's rates, and resets the counters.</summary>
+    /// <param name="seconds">The time since the last call.</param>
     public PartReport[] Take(double seconds)
     {
         return [.. topology.Sources.Select(source => source.Part.Root).Distinct().Select(part => new PartReport(

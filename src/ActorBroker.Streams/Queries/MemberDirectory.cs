@@ -5,18 +5,18 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Streams.Queries;
 
-/// <summary>Knows where the partitions of a topology's stores are, from what its members say.</summary>
+/// <summary>Tracks which member owns each store partition, by following the members' reports.</summary>
 internal sealed class MemberDirectory : IAsyncDisposable
 {
     private readonly CancellationTokenSource _end = new();
     private readonly Task _following;
 
-    /// <summary>By member, with the offset of what it said last.</summary>
+    /// <summary>Each member's latest report and its offset.</summary>
     private volatile ImmutableDictionary<string, (MemberReport Report, Offset Said)> _members = ImmutableDictionary<string, (MemberReport Report, Offset Said)>.Empty;
 
     public MemberDirectory(Topology topology, BrokerClient client) => _following = FollowAsync(topology, client);
 
-    /// <summary>Who said last that it has the partition; null: nobody did who can be asked.</summary>
+    /// <summary>The address of the member that most recently reported owning the partition; null if no member with an address did.</summary>
     public string? Find(string store, int partition)
     {
         var (found, said) = (default(string), default(Offset));

@@ -2,13 +2,13 @@ using System.Text.Json;
 
 namespace ActorBroker.Streams.Queries;
 
-/// <summary>What a process that runs a topology says of itself, as JSON in the topic TOPOLOGY-members, by <see cref="Member"/>.</summary>
-/// <param name="Address">Where its stores can be asked, host:port; null: it does not answer.</param>
-/// <param name="Topology">Its operators, one a line.</param>
-/// <param name="Stores">Partitions that it has of each.</param>
-/// <param name="Partitions">That it reads.</param>
-/// <param name="ReadRate">Records a second, since the last report.</param>
-/// <param name="WriteRate">Records a second, changes of stores among them.</param>
+/// <summary>The status of one instance of a topology, published as JSON to the topic TOPOLOGY-members with <see cref="Member"/> as the key.</summary>
+/// <param name="Address">The host:port for interactive queries; null if it serves none.</param>
+/// <param name="Topology">The operators, one per line.</param>
+/// <param name="Stores">The partitions that it owns of each store.</param>
+/// <param name="Partitions">The partitions that it consumes.</param>
+/// <param name="ReadRate">Records consumed per second since the last report.</param>
+/// <param name="WriteRate">Records produced per second since the last report.</param>
 internal sealed record MemberReport(
     string Member,
     string? Address,
@@ -18,10 +18,10 @@ internal sealed record MemberReport(
     double ReadRate,
     double WriteRate)
 {
-    /// <summary>The topology as a graph, with this member's rates at its edges; null from members of a version that does not tell it.</summary>
+    /// <summary>The topology as a graph, with this member's rates on the edges. Null in reports from older versions.</summary>
     public IReadOnlyList<PartReport>? Parts { get; init; }
 
-    /// <returns>Null: it is none, or one of a version that says other things.</returns>
+    /// <returns>Null for a tombstone, invalid JSON or an incompatible version.</returns>
     public static MemberReport? Read(ReadOnlySpan<byte> json)
     {
         try
@@ -36,11 +36,11 @@ internal sealed record MemberReport(
 }
 
 /// <param name="Position">Offset of the next record.</param>
-/// <param name="Lag">Records behind it.</param>
+/// <param name="Lag">The number of records not yet consumed.</param>
 internal sealed record PartitionReport(string Topic, int Partition, long? Position, long? Lag);
 
-/// <summary>Operators that work on a partition together, between the topics that they read and those that they write. Changelogs are not among these.</summary>
+/// <summary>A subtopology: its operators, and the topics that it reads and writes, excluding changelogs.</summary>
 internal sealed record PartReport(IReadOnlyList<string> Operators, IReadOnlyList<EdgeReport> Reads, IReadOnlyList<EdgeReport> Writes);
 
-/// <param name="Rate">Records a second, since the last report.</param>
+/// <param name="Rate">Records per second since the last report.</param>
 internal sealed record EdgeReport(string Topic, double Rate);

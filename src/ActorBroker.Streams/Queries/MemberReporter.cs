@@ -4,8 +4,8 @@ using Akka.Event;
 
 namespace ActorBroker.Streams.Queries;
 
-/// <summary>Tells the other members of a topology, and people, what this one has and does: when its partitions have changed, and every ten seconds.</summary>
-/// <remarks>Owner: the worker, on whose loop all of it happens. A report that is not written is missed by nobody for long.</remarks>
+/// <summary>Publishes this member's <see cref="MemberReport"/> for the other members and for monitoring, every ten seconds and when its assignment changes.</summary>
+/// <remarks>Owner: the worker's loop. A failed write is not retried, because the next report replaces it.</remarks>
 internal sealed class MemberReporter(Topology topology, string member, BrokerClient client, StreamOptions options, ILoggingAdapter log) : IAsyncDisposable
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
@@ -19,12 +19,12 @@ internal sealed class MemberReporter(Topology topology, string member, BrokerCli
 
     public EdgeCounts Edges { get; } = new(topology);
 
-    /// <summary>The partitions here are others now.</summary>
+    /// <summary>Notes that the assignment has changed, so that a report is due.</summary>
     public void HasNews() => _hasNews = true;
 
     public void Count(int read, int written) => (_read, _written) = (_read + read, _written + written);
 
-    /// <summary>Writes a report if it is time for one.</summary>
+    /// <summary>Publishes a report if one is due.</summary>
     public void Tell(Func<(IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions)> describe)
     {
         var since = options.Clock.GetElapsedTime(_toldAt);
@@ -43,7 +43,7 @@ internal sealed class MemberReporter(Topology topology, string member, BrokerCli
         _telling = WriteAsync(JsonSerializer.Serialize(report, JsonSerializerOptions.Web));
     }
 
-    /// <summary>Writes one now, and waits for it a moment: before others have partitions that were here, nobody may read any more that they are.</summary>
+    /// <summary>Publishes a report now and waits briefly for it. The report must stop listing revoked partitions before their new owner reads it.</summary>
     public async Task TellNowAsync(Func<(IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions)> describe)
     {
         using var patience = new CancellationTokenSource(EndPatience, options.Clock);
@@ -53,7 +53,7 @@ internal sealed class MemberReporter(Topology topology, string member, BrokerCli
         await _telling.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    /// <summary>Nobody asks here any more.</summary>
+    /// <summary>Deletes this member's report, so that no more queries are routed to it.</summary>
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAny(WriteAsync(null), Task.Delay(EndPatience, options.Clock)).ConfigureAwait(false);

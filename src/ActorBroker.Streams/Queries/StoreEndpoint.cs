@@ -15,12 +15,12 @@ namespace ActorBroker.Streams.Queries;
 /// <summary>The HTTP port for interactive queries: /stores for clients, and /partitions (<see cref="StoreWire"/>) for instances.</summary>
 internal sealed class StoreEndpoint : IAsyncDisposable
 {
-    /// <summary>Concurrent client queries. The requests between instances that answer them are not counted.</summary>
+    /// <summary>The limit on concurrent client queries. Requests forwarded between instances are not counted.</summary>
     private const int AtOnceMax = 100;
 
     private const int LimitDefault = 100;
 
-    /// <summary>Keys are in the URL, between instances twice and in hexadecimal.</summary>
+    /// <summary>Keys are part of the URL. A request between instances has two of them, in hexadecimal.</summary>
     private const int RequestLineBytesMax = 64 * 1024;
 
     private readonly StreamStores _stores;
@@ -48,7 +48,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
     public bool IsLoopback { get; }
 
     /// <param name="triesMax">The number of consecutive ports to try.</param>
-    /// <exception cref="InvalidOperationException">None can be used.</exception>
+    /// <exception cref="InvalidOperationException">None of the ports can be bound.</exception>
     public static async Task<StoreEndpoint> OpenAsync(StreamStores stores, Topology topology, string host, int port, int triesMax)
     {
         for (var tried = 1; ; tried++, port++)
@@ -64,7 +64,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
             {
                 if (endpoint is not null) await endpoint._web.DisposeAsync().ConfigureAwait(false);
 
-                // Kestrel reports a port in use as an IOException. Another port cures nothing else.
+                // Kestrel reports a port in use as an IOException. For any other error, trying the next port would not help.
                 if (tried >= triesMax || failed is SocketException)
                 {
                     throw new InvalidOperationException(
@@ -107,7 +107,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
             $"/{StoreWire.Path}/{{name}}/{{partition}}",
             Sending(context => ReadAsync(context.Parameter("name"), context.Parameter("partition"), context.Request)));
         routes.Map("/{**rest}", context => SendAsync(context, HttpMethods.IsGet(context.Request.Method)
-            ? Say(HttpStatusCode.NotFound, "There are /stores, /stores/NAME?key=KEY and /stores/NAME?from=KEY&to=KEY&limit=100.")
+            ? Say(HttpStatusCode.NotFound, "The routes are /stores, /stores/NAME?key=KEY and /stores/NAME?from=KEY&to=KEY&limit=100.")
             : Say(HttpStatusCode.MethodNotAllowed, "Tables are read-only: use GET. Only the events of their topics change them.")));
     }
 
@@ -152,8 +152,12 @@ internal sealed class StoreEndpoint : IAsyncDisposable
     {
         try
         {
-            return Interlocked.Increment(ref _asked) > AtOnceMax ? Say(HttpStatusCode.TooManyRequests, $"{AtOnceMax} queries are in progress, the limit: try again.")
-                : await TellAsync(name, request).ConfigureAwait(false);
+            if (Interlocked.Increment(ref _asked) > AtOnceMax)
+            {
+                return Say(HttpStatusCode.TooManyRequests, $"{AtOnceMax} queries are in progress, the limit: try again.");
+            }
+
+            return await TellAsync(name, request).ConfigureAwait(false);
         }
         finally
         {
@@ -165,7 +169,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
     {
         if (!_topology.Tables.TryGetValue(name, out var table))
         {
-            return Say(HttpStatusCode.NotFound, $"Topology {_topology.Name} has no table '{name}', but {string.Join(", ", _topology.Tables.Keys)}.");
+            return Say(HttpStatusCode.NotFound, $"Topology {_topology.Name} has no table '{name}'. Its tables are: {string.Join(", ", _topology.Tables.Keys)}.");
         }
 
         var (key, from, to, limitText) = (Query(request, "key"), Query(request, "from"), Query(request, "to"), Query(request, "limit"));
@@ -182,7 +186,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
 
         if (request.Query.Keys.FirstOrDefault(name => name is not ("key" or "from" or "to" or "limit")) is { } unknown)
         {
-            return Say(HttpStatusCode.BadRequest, $"'{unknown}' is unknown: there are key, from, to and limit.");
+            return Say(HttpStatusCode.BadRequest, $"'{unknown}' is not a parameter: use key, from, to or limit.");
         }
 
         if (from is not null && to is not null && !StreamStores.IsInOrder(table.KeyOf(from)!, table.KeyOf(to)!))

@@ -1,9 +1,9 @@
 namespace ActorBroker.Streams.Queries;
 
-/// <summary>Asks a partition of a store for the keys from one to before another, in the order of their bytes.</summary>
-/// <param name="End">Null: to the last one.</param>
+/// <summary>A query for the key range [From, End) of one store partition, in byte order.</summary>
+/// <param name="End">Null for no upper bound.</param>
 internal sealed record StoreQuery(string Store, int Partition, byte[] From, byte[]? End, int Limit);
 
-/// <summary>Answers a query, if the partition is here and ready.</summary>
-/// <returns>What was committed last; null: it is not here.</returns>
+/// <summary>Executes a query against the local stores.</summary>
+/// <returns>The committed entries; null if the partition is not local or is still being restored.</returns>
 internal delegate Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>?> StoreReader(StoreQuery query);

@@ -2,18 +2,18 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Streams.Queries;
 
-/// <summary>Has whoever has a partition answer a query, while a topology runs: this process, or another one.</summary>
-/// <param name="address">By which the others know this process.</param>
-/// <param name="endpoint">Ends with this.</param>
-/// <param name="members">End with this.</param>
+/// <summary>Routes a query to the instance that owns the partition, which may be this one.</summary>
+/// <param name="address">This instance's advertised address.</param>
+/// <param name="endpoint">Disposed with the router.</param>
+/// <param name="members">Disposed with the router.</param>
 internal sealed class StoreRouter(StreamStores stores, Topology topology, string address, StoreEndpoint endpoint, MemberDirectory members, TimeSpan patience, TimeProvider clock) : IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-    private readonly HttpClient _http = new() { Timeout = patience / 4 };    // who hangs may have lost the partition meanwhile
+    private readonly HttpClient _http = new() { Timeout = patience / 4 };    // an unresponsive owner may have lost the partition in the meantime
 
     public string Address { get; } = address;
 
-    /// <exception cref="BrokerTimeoutException">Nobody does.</exception>
+    /// <exception cref="BrokerTimeoutException">No instance served the query in time.</exception>
     public async Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>> AskAsync(StoreQuery query, CancellationToken ct)
     {
         var problem = "no member reports owning it";
@@ -36,11 +36,11 @@ internal sealed class StoreRouter(StreamStores stores, Topology topology, string
                         return StoreWire.Read(await answer.Content.ReadAsByteArrayAsync(ct).ConfigureAwait(false));
                     }
 
-                    problem = answer.StatusCode == StoreWire.Elsewhere ? $"{owner} does not have it any more, or not yet" : $"{owner} answered {answer.StatusCode}";
+                    problem = answer.StatusCode == StoreWire.Elsewhere ? $"{owner} does not own it, or is still restoring it" : $"{owner} returned {answer.StatusCode}";
                 }
                 catch (Exception failed) when (failed is HttpRequestException || (failed is OperationCanceledException && !ct.IsCancellationRequested))
                 {
-                    problem = $"{owner} does not answer: {failed.Message}";
+                    problem = $"{owner} is unreachable: {failed.Message}";
                 }
             }
 

@@ -4,19 +4,19 @@ using System.Net;
 
 namespace ActorBroker.Streams.Queries;
 
-/// <summary>How one member asks another: GET /partitions/STORE/NUMBER?from=…&amp;end=…&amp;limit=…, with keys in hexadecimal; the answer has each key and value behind its length, four bytes, big-endian.</summary>
+/// <summary>The query protocol between members: GET /partitions/STORE/NUMBER?from=…&amp;end=…&amp;limit=…, with keys in hexadecimal. In the response, each key and value is prefixed with its length as four big-endian bytes.</summary>
 internal static class StoreWire
 {
     public const string Path = "partitions";
 
-    /// <summary>The partition is not here.</summary>
+    /// <summary>The status for a partition that this member does not own.</summary>
     public const HttpStatusCode Elsewhere = HttpStatusCode.MisdirectedRequest;
 
     public static Uri UriOf(string address, StoreQuery query) => new(string.Create(
         CultureInfo.InvariantCulture,
         $"http://{address}/{Path}/{query.Store}/{query.Partition}?from={Convert.ToHexString(query.From)}{(query.End is { } end ? $"&end={Convert.ToHexString(end)}" : "")}&limit={query.Limit}"));
 
-    /// <returns>Null: it is no such question.</returns>
+    /// <returns>Null if the request is malformed.</returns>
     public static StoreQuery? Read(string store, string partition, string? from, string? end, string? limit)
     {
         try
@@ -48,7 +48,7 @@ internal static class StoreWire
         return bytes.ToArray();
     }
 
-    /// <exception cref="HttpRequestException">Who answered is no member.</exception>
+    /// <exception cref="HttpRequestException">The response is malformed, so it is not from a member.</exception>
     public static List<KeyValuePair<byte[], byte[]>> Read(byte[] bytes)
     {
         var entries = new List<KeyValuePair<byte[], byte[]>>();

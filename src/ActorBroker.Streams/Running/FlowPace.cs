@@ -1,6 +1,6 @@
 namespace ActorBroker.Streams.Running;
 
-/// <summary>How many events may wait for flows before a commit: as many as have passed lately in a third of the time that a transaction has.</summary>
+/// <summary>Limits the events that may queue for flows before a commit to what the flows have recently processed in a third of the transaction timeout.</summary>
 internal sealed class FlowPace(TimeSpan transactionTimeout)
 {
     private const int GrowthMax = 4;
@@ -10,7 +10,7 @@ internal sealed class FlowPace(TimeSpan transactionTimeout)
 
     public bool IsEnough => Waiting >= _waitingMax;
 
-    /// <summary>All that waited have passed.</summary>
+    /// <summary>Adjusts the limit after the flows have processed all queued events.</summary>
     public void Passed(long elapsedMs)
     {
         var fitting = Waiting * transactionTimeout.TotalMilliseconds / 3 / Math.Max(1, elapsedMs);

@@ -5,17 +5,17 @@ using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Ends the transactions of processes that have died: nobody has to wait until they time out, neither for the state of their partitions nor for results of others in the same topics.</summary>
-/// <param name="self">This process, as a member.</param>
+/// <summary>Aborts the open transactions of crashed members by fencing their producers. Until they timed out, those transactions would block state restoration and the read-committed consumers of the output topics.</summary>
+/// <param name="self">This instance's member name.</param>
 internal sealed class FormerOwners(Topology topology, BrokerClient client, string self, TimeProvider clock, ILoggingAdapter log)
 {
-    /// <summary>Then they end by themselves.</summary>
+    /// <summary>After this many attempts, the transactions are left to time out.</summary>
     private const int TriesMax = 20;
 
-    /// <summary>Who lives has said by then that it does not have the partitions any more.</summary>
+    /// <summary>The time in which a live member reports that it no longer owns the partitions.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500);
 
-    /// <param name="taken">Partitions that this process has now.</param>
+    /// <param name="taken">The partitions newly assigned to this instance.</param>
     public async Task EndAsync(IReadOnlyCollection<TopicPartition> taken, CancellationToken ct)
     {
         for (var (tried, isDone) = (0, false); !isDone && tried < TriesMax && !ct.IsCancellationRequested; tried++)
@@ -24,7 +24,7 @@ internal sealed class FormerOwners(Topology topology, BrokerClient client, strin
         }
     }
 
-    /// <returns>False: brokers are away, perhaps together with the process that has died.</returns>
+    /// <returns>False if a broker is unavailable, perhaps because of the failure that killed the member.</returns>
     private async Task<bool> TryEndAsync(IReadOnlyCollection<TopicPartition> taken, CancellationToken ct)
     {
         try
@@ -51,7 +51,7 @@ internal sealed class FormerOwners(Topology topology, BrokerClient client, strin
         }
     }
 
-    /// <summary>Who else says that it has one of these.</summary>
+    /// <summary>The other members whose latest report still lists one of these partitions.</summary>
     private async Task<IReadOnlyCollection<string>> ClaimantsAsync(IReadOnlyCollection<TopicPartition> taken, CancellationToken ct)
     {
         var claimants = new HashSet<string>(StringComparer.Ordinal);

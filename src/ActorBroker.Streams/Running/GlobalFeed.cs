@@ -5,8 +5,8 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Fills a topology's global tables before anything else is read, and follows their topics.</summary>
-/// <remarks>The tables belong to the worker's loop, which applies what comes. Each process reads all records, and makes a dead letter of its own of one that it cannot take.</remarks>
+/// <summary>Loads a topology's global tables before processing starts, and then keeps them up to date.</summary>
+/// <remarks>The worker's loop owns the tables and applies the updates. Every instance reads all records, so each one produces a dead letter for an invalid record.</remarks>
 internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimeProvider clock) : IAsyncDisposable
 {
     private readonly Dictionary<string, (StoreNode Node, StateStore Store)> _stores =
@@ -16,11 +16,11 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
     private Producer<byte[], byte[]>? _deadLetters;
     private Task _following = Task.CompletedTask;
 
-    /// <summary>What tasks look up.</summary>
+    /// <summary>The store in which tasks look up keys.</summary>
     public StateStore Store(StoreNode node) => _stores[node.Topic].Store;
 
-    /// <summary>Until all is there that is in the topics now.</summary>
-    /// <param name="apply">Has the worker's loop do something.</param>
+    /// <summary>Loads the topics up to their current end offsets, and starts following them.</summary>
+    /// <param name="apply">Runs an action on the worker's loop.</param>
     public async Task BeginAsync(Func<Func<Task>, Task> apply, CancellationToken ct)
     {
         if (_stores.Count == 0)
@@ -63,8 +63,8 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
     }
 
     /// <summary>Puts a record into its table.</summary>
-    /// <returns>The dead letter that it is; null: none.</returns>
-    /// <exception cref="StreamException">It cannot be taken, and the topology has no dead letters.</exception>
+    /// <returns>The dead letter for an invalid record; otherwise null.</returns>
+    /// <exception cref="StreamException">The record is invalid, and the topology has no dead-letter topic.</exception>
     public static Outgoing? Load(Topology topology, StoreNode node, StateStore store, in Arrived record, DateTimeOffset now)
     {
         if (node.Load(store, record.Key, record.Value))
@@ -73,7 +73,9 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
             return null;
         }
 
-        var (what, cause) = ($"global table {node.Name}", new RecordFormatException(record.Key is null ? "the record has no key, and a table needs one" : "its value is not of the table's type"));
+        var what = $"global table {node.Name}";
+        var cause = new RecordFormatException(
+            record.Key is null ? "the record has no key, and a table needs one" : "its value is not of the table's type");
         return topology.DeadLetterTopic is { } topic
             ? new Outgoing(topic, record.Key, record.Value, record.TimestampMs, DeadLetter.HeadersFor(record.Headers, $"{what}: {cause.Message}", $"{record.From}@{record.Offset}", now))
             : throw new StreamException(what, record.From, record.Offset, cause);

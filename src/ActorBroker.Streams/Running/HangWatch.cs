@@ -3,11 +3,11 @@ using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Names the record and the operator when one does not come back, and gives up on it in the end: the application's code waits for something, and the worker's loop with it.</summary>
-/// <remarks>It counts its looks, and not the time: a process that has stood still as a whole has no operator to blame.</remarks>
+/// <summary>Detects application code that blocks the worker's loop. It logs the operator and the record, and eventually fails the run.</summary>
+/// <remarks>It counts its checks instead of measuring time, so that a pause of the whole process is not blamed on an operator.</remarks>
 internal sealed class HangWatch : IDisposable
 {
-    /// <summary>A record takes microseconds as a rule.</summary>
+    /// <summary>A record normally takes microseconds.</summary>
     private static readonly TimeSpan WarningTime = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
@@ -15,16 +15,16 @@ internal sealed class HangWatch : IDisposable
     private readonly TaskCompletionSource _givenUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _end = new();
 
-    /// <summary>Whoever takes it out, the loop or the watch, owns the worker.</summary>
+    /// <summary>The task being processed. The loop and the watchdog race to clear it, and the winner owns the worker.</summary>
     private StreamTask? _working;
 
-    /// <param name="stopping">The run is asked to end.</param>
+    /// <param name="stopping">Signals that the run is shutting down.</param>
     public HangWatch(ILoggingAdapter log, StreamOptions options, CancellationToken stopping) => _ = WatchAsync(log, options, stopping, _end.Token);
 
-    /// <summary>Fails with a <see cref="StreamException"/>. From then on the loop touches nothing but that one task and its stores.</summary>
+    /// <summary>Fails with a <see cref="StreamException"/> when an operator times out. After that, the loop touches only that task and its stores.</summary>
     public Task GivenUp => _givenUp.Task;
 
-    /// <summary>The task's operators work, until the result is disposed of.</summary>
+    /// <summary>Watches the task's operators until the result is disposed.</summary>
     public Turn Begin(StreamTask task)
     {
         Volatile.Write(ref _working, task);
@@ -61,7 +61,7 @@ internal sealed class HangWatch : IDisposable
 
             if (stood.Ticks % WarningTime.Ticks == 0)
             {
-                log.Warning("A record has been processed for more than {0} s: {1}, {2} at offset {3}. All other processing is blocked", stood.TotalSeconds, @operator, partition, offset);
+                log.Warning("Processing a record has taken more than {0} s: {1}, {2} at offset {3}. All other processing is blocked", stood.TotalSeconds, @operator, partition, offset);
             }
         }
     }
@@ -70,7 +70,7 @@ internal sealed class HangWatch : IDisposable
 
     internal readonly struct Turn(HangWatch watch) : IDisposable
     {
-        /// <exception cref="TimeoutException">The operator has returned too late.</exception>
+        /// <exception cref="TimeoutException">The operator returned after it had timed out.</exception>
         public void Dispose() => watch.End();
     }
 }

@@ -4,15 +4,15 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Of two runs with one <see cref="StreamOptions.InstanceId"/> the newer one goes on: the older one may be what is left of a process that was replaced.</summary>
-/// <remarks>Each notes the name in a topic of the topology's own, and reads on behind its note.</remarks>
+/// <summary>Fences the older of two runs with the same <see cref="StreamOptions.InstanceId"/>, which may be a zombie of a replaced process.</summary>
+/// <remarks>Each run writes a claim to an internal topic, and watches for a later claim with the same key.</remarks>
 internal sealed class InstanceClaim(Topology topology, string id, BrokerClient client, TimeProvider clock)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private readonly string _key = $"instance {id}";
 
-    /// <param name="run">Ends when it is told to.</param>
-    /// <exception cref="ProducerFencedException">A newer run has the name.</exception>
+    /// <param name="run">Must end when its token is cancelled.</param>
+    /// <exception cref="ProducerFencedException">A newer run has claimed the instance ID.</exception>
     public async Task HoldAsync(Func<CancellationToken, Task> run, CancellationToken ct)
     {
         var noted = await NoteAsync(ct).ConfigureAwait(false);
@@ -28,7 +28,7 @@ internal sealed class InstanceClaim(Topology topology, string id, BrokerClient c
     {
         await using var producer = client.CreateProducer<string, string?>();
 
-        // Without a value: compaction forgets names in the end.
+        // The claim is a tombstone, so that compaction eventually removes it.
         return (await producer.SendAsync(new(topology.FormsTopic, _key, null), ct).ConfigureAwait(false)).Offset;
     }
 
@@ -39,10 +39,10 @@ internal sealed class InstanceClaim(Topology topology, string id, BrokerClient c
             await Task.Delay(Pause, clock, ct).ConfigureAwait(false);
         }
 
-        throw new ProducerFencedException($"Topology {topology.Name}: a process that has started later has InstanceId '{id}', too, and replaces this one. Each needs its own.");
+        throw new ProducerFencedException($"Topology {topology.Name}: a newer process has the same InstanceId '{id}', and has fenced this one. Each instance needs a unique ID.");
     }
 
-    /// <returns>False: the topic cannot be read just now.</returns>
+    /// <returns>False if the topic is temporarily unreadable.</returns>
     private async Task<bool> IsNotedAgainAsync(Offset from, CancellationToken ct)
     {
         await using var consumer = client.CreateConsumer<string, byte[]>();

@@ -3,19 +3,19 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Finds the record whose result, or state, is too large for a topic: a commit that fails by it has those of many. They are processed again, and committed one by one.</summary>
+/// <summary>Finds the record whose output or state is too large for a topic. The failed commit covered many records, so they are reprocessed and committed one at a time.</summary>
 /// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
 internal sealed class OversizeSearch
 {
     private (StreamTask Task, Arrived Record)? _last;
 
-    /// <summary>Since the last commit.</summary>
+    /// <summary>The number of records processed since the last commit.</summary>
     private int _processed;
 
-    /// <summary>Records that are yet to be committed one by one.</summary>
+    /// <summary>The number of records that remain to be committed one at a time.</summary>
     private int _suspects;
 
-    /// <summary>To be committed at once.</summary>
+    /// <summary>Whether a suspect record was processed, which must be committed immediately.</summary>
     public bool HasSuspect => _suspects > 0 && _processed > 0;
 
     public void Processed(StreamTask task, in Arrived record)
@@ -33,11 +33,11 @@ internal sealed class OversizeSearch
         (_processed, _last) = (0, null);
     }
 
-    /// <summary>Everything since the last commit comes again.</summary>
+    /// <summary>Called when the worker has rewound to the last commit.</summary>
     public void Rewound() => (_processed, _last) = (0, null);
 
-    /// <summary>A commit has failed.</summary>
-    /// <returns>Whether it is to be tried again: what was too large is searched for, or found.</returns>
+    /// <summary>Handles a failed commit.</summary>
+    /// <returns>Whether the cause was an oversized record, so that the worker should rewind and retry.</returns>
     public bool Take(BrokerException failure)
     {
         if (FindTooLarge(failure) is not { } tooLarge || _processed == 0)

@@ -4,10 +4,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>What is in partitions now, and no further.</summary>
+/// <summary>Reads partitions up to a fixed end offset.</summary>
 internal static class PresentRecords
 {
-    /// <summary>Of a topic with one partition, such as a topology's own notes.</summary>
+    /// <summary>Reads a single-partition topic up to its current end.</summary>
     public static async IAsyncEnumerable<ConsumeResult<byte[], byte[]>> ReadAsync(BrokerClient client, string topic, [EnumeratorCancellation] CancellationToken ct)
     {
         var partition = new TopicPartition(topic, 0);
@@ -18,8 +18,8 @@ internal static class PresentRecords
         }
     }
 
-    /// <param name="partitions">Each with an end.</param>
-    /// <returns>What is committed.</returns>
+    /// <param name="partitions">Each must have an end offset.</param>
+    /// <returns>The committed records.</returns>
     public static async IAsyncEnumerable<ConsumeResult<byte[], byte[]>> ReadAsync(
         BrokerClient client, IEnumerable<TopicPartitionStart> partitions, [EnumeratorCancellation] CancellationToken ct)
     {

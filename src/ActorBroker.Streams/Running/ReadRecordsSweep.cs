@@ -5,7 +5,7 @@ using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Deletes from the topics by which a topology sends events to another key what was read there: nobody else needs it, and by time alone it might go too early.</summary>
+/// <summary>Deletes consumed records from repartition topics. They have no other consumer, and time-based retention could delete them too early.</summary>
 /// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
 internal sealed class ReadRecordsSweep(Topology topology, BrokerClient client, StreamOptions options, ILoggingAdapter log)
 {
@@ -14,7 +14,7 @@ internal sealed class ReadRecordsSweep(Topology topology, BrokerClient client, S
     private long _sweptAt = options.Clock.GetTimestamp();
     private Task _sweeping = Task.CompletedTask;
 
-    /// <param name="positions">That the group has by now.</param>
+    /// <param name="positions">The offsets that were just committed.</param>
     public void Committed(IEnumerable<KeyValuePair<TopicPartition, Offset>> positions)
     {
         if (_topics.Count == 0)

@@ -2,7 +2,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Takes a consumer's records one by one, and waits for none.</summary>
+/// <summary>Polls a consumer's records one at a time, without waiting.</summary>
 internal sealed class RecordFeed : IAsyncDisposable
 {
     private readonly CancellationTokenSource _end = new();
@@ -11,10 +11,10 @@ internal sealed class RecordFeed : IAsyncDisposable
 
     public RecordFeed(Consumer<byte[], byte[]> consumer) => _records = consumer.GetAsyncEnumerator(_end.Token);
 
-    /// <summary>Complete when there is something to take.</summary>
+    /// <summary>Completes when a record is available.</summary>
     public Task Waiting => _waiting ?? Task.CompletedTask;
 
-    /// <summary>The next record; null: it has not come yet.</summary>
+    /// <summary>Returns the next record, or null if none is available yet.</summary>
     /// <exception cref="ClientClosedException">The consumer has ended.</exception>
     public async ValueTask<ConsumeResult<byte[], byte[]>?> TryNextAsync()
     {

@@ -3,32 +3,32 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>What becomes of the records that are sent between two commits: one for all of them, as nobody asks for a single one.</summary>
+/// <summary>The combined outcome of all records sent between two commits. Individual outcomes are not needed.</summary>
 internal sealed class SendRound : ISendOutcome
 {
     private readonly TaskCompletionSource _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>One more than there are records without an outcome, until nothing is sent any more.</summary>
+    /// <summary>The number of unacknowledged records, plus one until <see cref="DoneAsync"/> is called.</summary>
     private int _open = 1;
 
     private bool _isOver;
     private Exception? _failure;
 
-    /// <summary>Of the last record, which is of no interest.</summary>
+    /// <summary>Required by the interface, but unused.</summary>
     public long TimestampMs { get; set; }
 
-    /// <summary>Records that were sent.</summary>
+    /// <summary>The number of records sent.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Before each record.</summary>
+    /// <summary>Call before sending each record.</summary>
     public void Add()
     {
         Count++;
         Interlocked.Increment(ref _open);
     }
 
-    /// <summary>After the last record.</summary>
-    /// <returns>Fails with what went wrong first.</returns>
+    /// <summary>Call after sending the last record.</summary>
+    /// <returns>A task that completes when all records have an outcome, and fails with the first error.</returns>
     public Task DoneAsync()
     {
         if (!_isOver)
@@ -66,19 +66,19 @@ internal sealed class SendRound : ISendOutcome
     }
 }
 
-/// <summary>What becomes of the changes of one store in a round.</summary>
+/// <summary>The outcome of one store's changelog records in a round.</summary>
 internal sealed class SentChanges(SendRound round) : ISendOutcome
 {
     private long _last = -1;
 
-    /// <summary>Behind the last one, when the round is done.</summary>
+    /// <summary>The offset after the last changelog record. Valid once the round is done.</summary>
     public Offset Next => new(Volatile.Read(ref _last) + 1);
 
     public long TimestampMs { get; set; }
 
     public void Succeed(in RecordMetadata metadata)
     {
-        Volatile.Write(ref _last, Math.Max(Volatile.Read(ref _last), metadata.Offset.Value));    // the producer's engine tells one after the other
+        Volatile.Write(ref _last, Math.Max(Volatile.Read(ref _last), metadata.Offset.Value));    // the producer reports outcomes sequentially
         round.Succeed(metadata);
     }
 

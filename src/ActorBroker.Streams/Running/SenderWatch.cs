@@ -6,29 +6,29 @@ using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Finds out again and again which tasks of a topology are behind, whoever has them: time waits for those where their events go.</summary>
-/// <remarks>Behind is who has not committed what was there at the last look; and who was, and may still keep back results of that time (<see cref="Lineage.HeldMs"/>).</remarks>
+/// <summary>Periodically determines which senders (upstream tasks, on any instance) are lagging. The stream time of their downstream tasks waits for them.</summary>
+/// <remarks>A sender lags if it has not committed the records that existed at the previous check. One that lagged recently also counts while it may still hold back results of that time (<see cref="Lineage.HeldMs"/>).</remarks>
 internal sealed class SenderWatch(Topology topology, BrokerClient client, StreamOptions options, ILoggingAdapter log)
 {
-    /// <summary>For an answer. Whose partition has no leader falls behind just then.</summary>
+    /// <summary>The request timeout. It is short, because a task whose partition has no leader starts to lag at that very moment.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
-    /// <summary>Nobody waits longer for partitions that cannot be reached, or for what they keep back: or a process that starts every day would never close a window.</summary>
+    /// <summary>The longest wait for unreachable partitions or held-back results. Without a limit, a process that restarts daily might never close a window.</summary>
     private static readonly TimeSpan AwayMax = TimeSpan.FromMinutes(5);
 
-    /// <summary>More than from one commit to the next.</summary>
+    /// <summary>Longer than the commit interval.</summary>
     private readonly TimeSpan _interval = options.CommitInterval + TimeSpan.FromSeconds(1);
     private readonly Dictionary<Sender, long> _behindAt = [];
     private TopicPartition[] _read = [];
     private IReadOnlyDictionary<TopicPartition, FoundOffset>? _ends;
 
-    /// <summary>At the last look. What they have sent since then is in nobody's <see cref="_ends"/> yet. Null: there was none.</summary>
+    /// <summary>The subtopologies that lagged at the previous check; null if there was none. Their later output is not yet covered by <see cref="_ends"/>.</summary>
     private HashSet<Part>? _behind;
 
-    /// <summary>Some operator needs the time, and some events change their key.</summary>
+    /// <summary>Whether the topology both repartitions and has an operator that depends on stream time.</summary>
     public static bool IsNeededBy(Topology topology) => topology.Stores.Exists(store => store.IsOrdered) && topology.Sources.Exists(source => source.WrittenBy is not null);
 
-    /// <param name="tell">What is known now. Called until it is cancelled.</param>
+    /// <param name="tell">Receives a report after each check, until cancellation.</param>
     public async Task RunAsync(Action<SenderReport> tell, CancellationToken ct)
     {
         var heardAt = options.Clock.GetTimestamp();
@@ -83,7 +83,7 @@ internal sealed class SenderWatch(Topology topology, BrokerClient client, Stream
         }
     }
 
-    /// <summary>Who has read to its end tells what it has kept back when its time has moved on by the clock. Others may be years further by then.</summary>
+    /// <summary>A sender that has caught up emits its held-back results only once the wall clock advances its stream time, so it is awaited until then. Other senders may be years ahead.</summary>
     private bool IsWaitedFor(Sender sender, bool isBehind, long heldMs)
     {
         if (isBehind || !_behindAt.TryGetValue(sender, out var behindAt))
@@ -95,10 +95,10 @@ internal sealed class SenderWatch(Topology topology, BrokerClient client, Stream
         return isBehind || (heldMs > 0 && (options.Clock.GetElapsedTime(behindAt) - _interval).TotalMilliseconds < waitMs);
     }
 
-    /// <summary>All parts whose events reach this one, but those to whom its own go, too: they would wait for each other.</summary>
+    /// <summary>The subtopologies upstream of this one, except those that are also downstream of it, which would wait for each other.</summary>
     private IEnumerable<Part> SendersTo(Part part) => Before(part, []).Where(from => !Before(from, []).Contains(part));
 
-    /// <summary>The part, and all whose events reach it.</summary>
+    /// <summary>The subtopology and all subtopologies upstream of it.</summary>
     private HashSet<Part> Before(Part part, HashSet<Part> found)
     {
         if (found.Add(part))
@@ -113,11 +113,11 @@ internal sealed class SenderWatch(Topology topology, BrokerClient client, Stream
     }
 }
 
-/// <summary>What a <see cref="SenderWatch"/> has found.</summary>
-/// <param name="Senders">By the topic by which they send.</param>
-/// <param name="Ends">Of those topics' partitions, later than that.</param>
+/// <summary>The result of one check by a <see cref="SenderWatch"/>.</summary>
+/// <param name="Senders">The senders of each repartition topic.</param>
+/// <param name="Ends">The end offsets of those topics' partitions, read after the committed offsets.</param>
 internal sealed record SenderReport(IReadOnlyDictionary<string, (Sender Sender, bool IsBehind)[]> Senders, IReadOnlyDictionary<TopicPartition, Offset> Ends)
 {
-    /// <summary>For when nobody knows. While they are taken for behind, nothing is late.</summary>
+    /// <summary>Used when a check fails. While all senders count as lagging, no event becomes late.</summary>
     public SenderReport WithAll(bool isBehind) => this with { Senders = Senders.ToDictionary(each => each.Key, each => Array.ConvertAll(each.Value, one => (one.Sender, isBehind))) };
 }

@@ -8,11 +8,11 @@ using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Keeps stores up to date that other processes work with, so that this one can take over at once.</summary>
-/// <remarks>It reads in a loop of its own, which may be far behind. Everything else is for the worker's loop.</remarks>
+/// <summary>Maintains standby replicas of the stores that other instances own, for fast failover.</summary>
+/// <remarks>It consumes in a separate loop, which may lag far behind. Call its methods only from the worker's loop.</remarks>
 internal sealed class StandbyFeed(BrokerClient client, TimeProvider clock, ILoggingAdapter log) : IAsyncDisposable
 {
-    /// <summary>Records that are read before they are put into the stores.</summary>
+    /// <summary>The maximum number of records per write to the stores.</summary>
     private const int BatchMax = 10_000;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -20,11 +20,11 @@ internal sealed class StandbyFeed(BrokerClient client, TimeProvider clock, ILogg
     private CancellationTokenSource _end = new();
     private Task _following = Task.CompletedTask;
 
-    /// <param name="stores">By the partitions of their topics.</param>
-    /// <param name="before">Until then somebody else writes to them.</param>
+    /// <param name="stores">The stores, by changelog partition.</param>
+    /// <param name="before">Completes when the stores' previous writer has stopped.</param>
     public void Follow(IEnumerable<KeyValuePair<TopicPartition, (StoreNode Node, IStateTable Table)>> stores, Task before) => Change(_followed.SetItems(stores), before);
 
-    /// <returns>Complete when nothing is written to them any more.</returns>
+    /// <returns>A task that completes when this feed no longer writes to the stores.</returns>
     public Task ReleaseAsync(IEnumerable<TopicPartition> stores)
     {
         var before = _following;
@@ -59,7 +59,7 @@ internal sealed class StandbyFeed(BrokerClient client, TimeProvider clock, ILogg
             }
             catch (OperationCanceledException) when (end.IsCancellationRequested)
             {
-                // Others are to be followed, or none.
+                // The set of followed stores has changed, or the feed was disposed.
             }
             catch (Exception passing) when (passing is BrokerException or ClientClosedException)
             {

@@ -6,15 +6,15 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Fills the stores of a task with what was committed before it, here or elsewhere.</summary>
+/// <summary>Restores a task's stores from the committed records of their topics.</summary>
 internal static class StateLoader
 {
-    /// <summary>Records that are put into a store at once.</summary>
+    /// <summary>The maximum number of records per write to a store.</summary>
     private const int BatchMax = 10_000;
 
-    /// <param name="consumer">Of the group, which has these partitions, and gives out none of their records meanwhile.</param>
-    /// <exception cref="PartitionGoneException">The group has given one to somebody else.</exception>
-    /// <returns>Records that were read.</returns>
+    /// <param name="consumer">The group's consumer, with these partitions assigned and paused.</param>
+    /// <exception cref="PartitionGoneException">A partition was assigned to another member.</exception>
+    /// <returns>The number of records restored.</returns>
     public static async Task<long> FillAsync(BrokerClient client, Consumer<byte[], byte[]> consumer, StreamTask task, IReadOnlyList<TopicPartition> partitions, CancellationToken ct)
     {
         if (task.Stores.Count == 0)
@@ -22,7 +22,7 @@ internal static class StateLoader
             return 0;
         }
 
-        // The position is known when the transaction of whoever had the partition before is over: then its changes are there, too.
+        // The committed offset is available only after the previous owner's transaction has ended, so its changelog records are complete too.
         var positions = new Dictionary<TopicPartition, Offset>();
         foreach (var partition in partitions)
         {
@@ -52,7 +52,7 @@ internal static class StateLoader
         return count;
     }
 
-    /// <summary>What a store has not seen yet. One that has seen more than there is belongs to another past.</summary>
+    /// <summary>The range that a store has yet to restore. A store that is ahead of the end offset has a diverged history, and is cleared.</summary>
     private static TopicPartitionStart Missing(TopicPartition partition, StateStore store, Offset end)
     {
         if (store.Next > end)
@@ -63,7 +63,7 @@ internal static class StateLoader
         return new TopicPartitionStart(partition, store.Next is { } next ? Start.At(next) : Start.Earliest) { End = end };
     }
 
-    /// <summary>The committed one, or where a new group begins.</summary>
+    /// <summary>The committed offset, or the reset offset if the group has none.</summary>
     private static async Task<Offset> PositionAsync(Consumer<byte[], byte[]> consumer, TopicPartition partition, CancellationToken ct)
     {
         while (true)
@@ -78,7 +78,7 @@ internal static class StateLoader
                 throw new PartitionGoneException(gone.Message, gone);
             }
 
-            if (consumer.Position(partition) is { } position)    // null: somebody else has sought meanwhile
+            if (consumer.Position(partition) is { } position)    // null if another seek has intervened
             {
                 return position;
             }
@@ -86,5 +86,5 @@ internal static class StateLoader
     }
 }
 
-/// <summary>A partition went to somebody else before its state was here.</summary>
+/// <summary>A partition was revoked before its state was restored.</summary>
 internal sealed class PartitionGoneException(string message, Exception cause) : Exception(message, cause);

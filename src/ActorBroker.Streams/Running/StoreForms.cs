@@ -6,13 +6,13 @@ using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Remembers in which form each store's content is, in a topic of the topology's own: a topology that has changed must not take it for something else.</summary>
+/// <summary>Records each store's format in an internal topic, so that a changed topology cannot misinterpret existing state.</summary>
 internal static class StoreForms
 {
     private const string Key = "stores";
 
-    /// <param name="topics">Of stores: one that was made anew has no content of before.</param>
-    /// <exception cref="InvalidOperationException">A store has another form now.</exception>
+    /// <param name="topics">The stores' topics. One that was recreated has no old state to check.</param>
+    /// <exception cref="InvalidOperationException">A store's format has changed.</exception>
     public static async Task CheckAsync(Topology topology, BrokerClient client, IReadOnlyDictionary<string, TopicDescription> topics, ILoggingAdapter log, CancellationToken ct)
     {
         var now = topology.Stores.Where(store => !store.IsSource).ToDictionary(store => store.Name, store => new StoreForm(store.Form, topics[store.Topic].Id, store.Origin));
@@ -56,12 +56,12 @@ internal static class StoreForms
     }
 }
 
-/// <param name="Form">For people, who are told when it has changed.</param>
-/// <param name="TopicId">Of the topic that has the content.</param>
-/// <param name="Origin">Null: it is not known.</param>
+/// <param name="Form">A readable description of the format, which is compared and shown in errors.</param>
+/// <param name="TopicId">The ID of the changelog topic.</param>
+/// <param name="Origin">Null if unknown.</param>
 internal sealed record StoreForm(string Form, Guid TopicId, StoreOrigin? Origin = null)
 {
-    /// <returns>What differs, for people; null: nothing that matters.</returns>
+    /// <returns>A description of the incompatibility, or null if there is none.</returns>
     public string? FindChange(StoreForm before) =>
         Form != before.Form ? $"has {before.Form}, and would have {Form}"
         : Origin is not null && before.Origin is not null && !Origin.Follows(before.Origin) ? $"has {before.Origin}, and would have {Origin}"

@@ -5,10 +5,10 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Where the tasks of one process write: their results, changes and positions count together, as well as the topology wants it.</summary>
+/// <summary>The producer shared by an instance's tasks. With exactly-once, it commits their output, changelog records and offsets in one transaction.</summary>
 internal sealed class StreamOutlet : IAsyncDisposable
 {
-    /// <summary>Records between two commits: below the producer's limit for those that wait.</summary>
+    /// <summary>The maximum number of records between two commits, below the producer's limit for queued records.</summary>
     private const int SendsMax = 50_000;
 
     private static readonly long TimestampMsMax = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
@@ -17,7 +17,7 @@ internal sealed class StreamOutlet : IAsyncDisposable
     private SendRound _round = new();
     private ProducerTransaction? _transaction;
 
-    /// <param name="member">Who writes.</param>
+    /// <param name="member">The member name, from which the transactional ID is derived.</param>
     public StreamOutlet(Topology topology, string member, BrokerClient client, StreamOptions options)
     {
         _isExactlyOnce = topology.IsExactlyOnce;
@@ -29,17 +29,17 @@ internal sealed class StreamOutlet : IAsyncDisposable
         });
     }
 
-    /// <summary>It is time to commit.</summary>
+    /// <summary>Whether enough records were sent that a commit is due.</summary>
     public bool IsFull => _round.Count >= SendsMax;
 
     public bool HasSent => _round.Count > 0;
 
-    /// <summary>Complete when all has its outcome that was sent.</summary>
+    /// <summary>Completes when every record sent so far has succeeded or failed.</summary>
     public Task FlushAsync(CancellationToken ct) => _producer.FlushAsync(ct);
 
     public static string TransactionalIdOf(Topology topology, string member) => $"{topology.Name}-{member}";
 
-    /// <summary>Before anything is sent, or read: what a former process of the same name has left open ends by it.</summary>
+    /// <summary>Call before sending or consuming anything. It aborts a transaction that an earlier process with the same name left open.</summary>
     public async ValueTask BeginAsync(CancellationToken ct)
     {
         if (_isExactlyOnce && _transaction is null)
@@ -50,10 +50,10 @@ internal sealed class StreamOutlet : IAsyncDisposable
 
     public void Send(in Outgoing record) => Send(record, _round);
 
-    /// <summary>For the changes of one store until the next commit.</summary>
+    /// <summary>Starts tracking one store's changelog records until the next commit.</summary>
     public SentChanges BeginChanges() => new(_round);
 
-    /// <param name="outcome">Of this round.</param>
+    /// <param name="outcome">Must belong to the current round.</param>
     public void Send(in Outgoing record, ISendOutcome outcome)
     {
         _round.Add();
@@ -67,7 +67,7 @@ internal sealed class StreamOutlet : IAsyncDisposable
             outcome);
     }
 
-    /// <exception cref="BrokerException">Nothing of it counts, or some of it where the topology does not say exactly once: <see cref="AbortAsync"/>.</exception>
+    /// <exception cref="BrokerException">The commit failed; call <see cref="AbortAsync"/>. Without exactly-once, some records may have been written.</exception>
     public async Task CommitAsync(Consumer<byte[], byte[]> consumer, IReadOnlyCollection<KeyValuePair<TopicPartition, Offset>> positions, CancellationToken ct)
     {
         if (_transaction is { } transaction)
@@ -75,7 +75,7 @@ internal sealed class StreamOutlet : IAsyncDisposable
             await transaction.SendOffsetsAsync(consumer, positions, ct).ConfigureAwait(false);
             while (!await IsCommittedAsync(transaction, ct).ConfigureAwait(false))
             {
-                // Nobody could say yet: without knowing that, there is no going on.
+                // The outcome is unknown. Processing cannot continue without it, so retry.
             }
 
             _transaction = null;

@@ -4,7 +4,7 @@ using Akka.Event;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Runs a topology, and begins again from the last commit after what may pass.</summary>
+/// <summary>Runs a topology, and restarts it from the last commit after a transient failure.</summary>
 internal static class StreamRunner
 {
     private static readonly BackoffSettings Pauses = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
@@ -30,7 +30,7 @@ internal static class StreamRunner
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            // It was asked to end.
+            // A normal shutdown.
         }
     }
 
@@ -52,7 +52,7 @@ internal static class StreamRunner
 
             if (clock.GetElapsedTime(began) > Pauses.Max)
             {
-                pause = Pauses.Min;    // it has worked since the last failure
+                pause = Pauses.Min;    // it has run long enough to reset the backoff
             }
 
             await Task.Delay(pause, clock, ct).ConfigureAwait(false);

@@ -12,23 +12,23 @@ using Akka.Streams;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>One member of a topology's group: reads the partitions that it is given, has their tasks process the records, writes what comes out, and commits.</summary>
-/// <remarks>All of it happens in one loop. What others have to say, the consumer above all, it does in between.</remarks>
+/// <summary>One member of a topology's consumer group. It consumes its assigned partitions, runs their tasks, produces the output and commits.</summary>
+/// <remarks>Everything runs on one loop. Callbacks from other threads, mainly the consumer's, are queued and run between iterations.</remarks>
 internal sealed class StreamWorker : IAsyncDisposable
 {
-    /// <summary>Records that are read or processed before the worker looks at everything else.</summary>
+    /// <summary>The maximum number of records read, or processed by one task, in an iteration of the loop.</summary>
     private const int RoundMax = 1000;
 
-    /// <summary>Records that wait in one partition, before the consumer is told to pause.</summary>
+    /// <summary>The number of buffered records at which a partition is paused.</summary>
     private const int WaitingMax = 2000;
 
-    /// <summary>Changes of a task's stores between two commits.</summary>
+    /// <summary>The number of store changes in one task that forces a commit.</summary>
     private const int ChangesMax = 50_000;
 
-    /// <summary>Records that are sent at once: the producer's buffer has room for so many.</summary>
+    /// <summary>The maximum number of records sent at once, which fit into the producer's buffer.</summary>
     private const int BurstMax = 10_000;
 
-    /// <summary>For the last commit, when it is stopped.</summary>
+    /// <summary>The timeout of the final commit at shutdown.</summary>
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
 
     private readonly Topology _topology;
@@ -49,7 +49,7 @@ internal sealed class StreamWorker : IAsyncDisposable
     private readonly FormerOwners? _formerOwners;
     private readonly StandbyFeed? _standby;
 
-    /// <summary>Those that others may work with, too; for a standby.</summary>
+    /// <summary>The tables shared between active tasks and the standby feed. Empty unless this instance is a standby.</summary>
     private readonly Dictionary<TopicPartition, (StoreNode Node, IStateTable Table)> _tables = [];
     private readonly IReadOnlyDictionary<string, TopicDescription> _topics;
     private readonly Channel<Func<Task>> _calls = Channel.CreateUnbounded<Func<Task>>(new UnboundedChannelOptions { SingleReader = true });
@@ -63,13 +63,13 @@ internal sealed class StreamWorker : IAsyncDisposable
     private long _committedAt;
     private int _turns;
 
-    /// <summary>Of a task's stores, or events for its flows. They are sent with the next commit, and all at once.</summary>
+    /// <summary>Forces a commit, because a task has many store changes or flow events. They are all sent at the next commit.</summary>
     private bool _hasManyChanges;
 
-    /// <summary>Positions are ahead of results: nothing may be committed if the flow fails.</summary>
+    /// <summary>Set while a flow runs. The consumed offsets are then ahead of the output, so nothing may be committed if the flow fails.</summary>
     private bool _isInFlow;
 
-    /// <param name="topics">Of stores.</param>
+    /// <param name="topics">The stores' topics.</param>
     public StreamWorker(Topology topology, IReadOnlyDictionary<string, TopicDescription> topics, ActorSystem system, StreamOptions options, ILoggingAdapter log, CancellationToken stopping)
     {
         var client = BrokerClient.Get(system);
@@ -77,7 +77,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         var member = options.InstanceId ?? options.NewId().ToString("N");
         _folder = options.StateFolder is { } path ? StateFolder.Open(path, options.Clock, options.StateCacheBytes) : null;
         _globals = new GlobalFeed(client, topology, options.Clock);
-        _tasks = new TaskTable(topology, (node, partition) => _tables.TryGetValue(new TopicPartition(node.Topic, partition), out var known) ? known.Table : OpenTable(node, partition), _globals.Store, KeysOf, options.Clock);
+        _tasks = new TaskTable(topology, TableOf, _globals.Store, KeysOf, options.Clock);
         _standby = options.IsStandby ? new StandbyFeed(client, options.Clock, log) : null;
         _formerOwners = topology.IsExactlyOnce ? new FormerOwners(topology, client, member, options.Clock, log) : null;
         _outlet = new StreamOutlet(topology, member, client, options);
@@ -102,7 +102,7 @@ internal sealed class StreamWorker : IAsyncDisposable
 
     private long NowMs => (long)_options.Clock.GetElapsedTime(0).TotalMilliseconds;
 
-    /// <summary>Until it is stopped, or fails, or an operator holds its loop for too long.</summary>
+    /// <summary>Runs until the worker is stopped or fails, or an operator times out.</summary>
     public Task RunAsync() => Task.WhenAny(_watch.GivenUp, _loop = LoopAsync(_stopping)).Unwrap();
 
     private async Task LoopAsync(CancellationToken ct)
@@ -140,7 +140,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         }
         catch (StreamException) when (!_isInFlow)
         {
-            await StopAsync().ConfigureAwait(false);    // it begins with the record that has failed, and not before
+            await StopAsync().ConfigureAwait(false);    // commit, so that the next run starts with the failed record
             throw;
         }
 
@@ -171,7 +171,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         _ended.Dispose();
     }
 
-    /// <summary>At once, unless an operator was given up: that one may yet return, and look into its stores.</summary>
+    /// <summary>Closes the state folder once the loop has ended. An operator that timed out may still return and access its stores.</summary>
     private async Task CloseFolderAsync()
     {
         await _loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -207,7 +207,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         }
     }
 
-    /// <summary>Takes what is there.</summary>
+    /// <summary>Moves the available records into the tasks' inboxes.</summary>
     private async ValueTask<bool> ReadAsync()
     {
         var count = 0;
@@ -229,7 +229,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         return count > 0;
     }
 
-    /// <summary>Until it is time to commit, each task in its turn.</summary>
+    /// <summary>Runs the tasks round-robin, each at most once, and stops early if a commit is due.</summary>
     private bool Process()
     {
         var isBusy = false;
@@ -282,7 +282,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         return isBusy;
     }
 
-    /// <summary>At most as many as there is room for. The rest is for the next commit.</summary>
+    /// <summary>Sends as much of a task's output as the producer has room for. The rest is sent by the next commit at the latest.</summary>
     private void Send(StreamTask task)
     {
         var count = Math.Min(task.Output.Count, BurstMax);
@@ -296,7 +296,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         task.Output.RemoveRange(0, count);
     }
 
-    /// <summary>All that a task has written and changed. A window that closes may have a million results.</summary>
+    /// <summary>Sends all of a task's output and store changes, in bursts: closing a window may emit a million results.</summary>
     private async Task SendAllAsync(TaskRun run, CancellationToken ct)
     {
         if (run.Task.HasFlowEvents)
@@ -337,7 +337,7 @@ internal sealed class StreamWorker : IAsyncDisposable
             await SendAllAsync(run, ct).ConfigureAwait(false);
             foreach (var inbox in run.Inboxes)
             {
-                // Also behind the ends of transactions, which are no records: whoever looks sees that nothing is left.
+                // Also commit past transaction markers, so that the group's lag reaches zero.
                 if (inbox.Records.Count == 0 && _consumer.Position(inbox.Partition) is { } read && read > (inbox.Next ?? inbox.Committed ?? Offset.None))
                 {
                     inbox.Next = read;
@@ -353,7 +353,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         if (_pace.Waiting > 0)
         {
             _pace.Passed(NowMs - _committedAt);
-            _committedAt = NowMs;    // or after a slow flow the next commit would be due with the first event
+            _committedAt = NowMs;    // otherwise, after a slow flow, the next commit would be due after one event
         }
 
         if (positions.Count == 0 && !_outlet.HasSent)
@@ -374,7 +374,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         catch (BrokerException passing) when (passing.IsRetriable
             || passing.Error is SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.RebalanceInProgress or SessionError.StaleMemberEpoch)
         {
-            _log.Info("{0} goes back to its last commit: {1}", _topology.Name, passing.Message);
+            _log.Info("{0} rewinds to its last commit: {1}", _topology.Name, passing.Message);
             await RewindAsync().ConfigureAwait(false);
             return;
         }
@@ -387,12 +387,12 @@ internal sealed class StreamWorker : IAsyncDisposable
         }
     }
 
-    /// <summary>Nothing since the last commit has happened: all of it comes again.</summary>
+    /// <summary>Discards all work since the last commit, and consumes those records again.</summary>
     private async Task RewindAsync()
     {
         _oversize.Rewound();
         await _outlet.AbortAsync().ConfigureAwait(false);
-        await EndFeedAsync().ConfigureAwait(false);    // with the record in hand, which is one of them
+        await EndFeedAsync().ConfigureAwait(false);    // also discards the record that the feed has prefetched
         foreach (var run in _tasks.Runs.Where(run => run.IsReady))
         {
             run.Rollback();
@@ -413,7 +413,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         _feed = new RecordFeed(_consumer);
     }
 
-    /// <summary>Until there is something to do, or time has passed.</summary>
+    /// <summary>Waits for a record or a queued call, for at most the commit interval.</summary>
     private async Task WaitAsync(CancellationToken ct)
     {
         _called ??= _calls.Reader.WaitToReadAsync(CancellationToken.None).AsTask();
@@ -432,9 +432,9 @@ internal sealed class StreamWorker : IAsyncDisposable
         await CommitAsync(patience.Token).ConfigureAwait(false);
     }
 
-    // ---- what the consumer says, in threads of its own
+    // ---- Rebalance callbacks, which the consumer calls on other threads
 
-    /// <summary>No records of theirs come until their tasks are ready.</summary>
+    /// <summary>Pauses the new partitions until their tasks' state is restored.</summary>
     private Task OnAssigned(ImmutableArray<TopicPartition> partitions)
     {
         _consumer.Pause(partitions);
@@ -450,13 +450,13 @@ internal sealed class StreamWorker : IAsyncDisposable
         return Task.CompletedTask;
     }
 
-    /// <exception cref="InvalidOperationException">Its partition is newer than the topology's own topics, and there is no place for what it remembers.</exception>
+    /// <exception cref="InvalidOperationException">The partition was added after the internal topics were created, so it has no changelog partition.</exception>
     private void RequireStores(TaskRun run)
     {
         if (run.Task.Stores.Keys.FirstOrDefault(store => !store.IsSource && run.Task.Partition >= _topics[store.Topic].Partitions.Length) is { } store)
         {
             throw new InvalidOperationException(
-                $"Topology {_topology.Name}: {string.Join(", ", run.Partitions)} has come to a topic that it reads, and its own '{store.Topic}' has {_topics[store.Topic].Partitions.Length} partitions. "
+                $"Topology {_topology.Name}: {string.Join(", ", run.Partitions)} was added to a source topic, but the internal topic '{store.Topic}' has {_topics[store.Topic].Partitions.Length} partitions. "
                 + TopicPlan.BeginAnew);
         }
     }
@@ -467,7 +467,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         if (revoked.AreLost)
         {
             Leave(revoked.Partitions);
-            await RewindAsync().ConfigureAwait(false);    // others may have processed again what is in the open transaction
+            await RewindAsync().ConfigureAwait(false);    // the new owners may have reprocessed the records of the open transaction
         }
         else
         {
@@ -483,7 +483,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         _standby?.Follow(left.SelectMany(TablesOf).Where(_tables.ContainsKey).Select(store => KeyValuePair.Create(store, _tables[store])), _tasks.Left);
     }
 
-    /// <summary>As a standby, from the beginning all that the topology remembers; tables that are topics are read from there.</summary>
+    /// <summary>On a standby, starts following all changelogs. Source tables are restored from their topics on assignment instead.</summary>
     private void Follow()
     {
         foreach (var node in _standby is null ? [] : _topology.Stores.Where(store => !store.IsSource))
@@ -497,16 +497,19 @@ internal sealed class StreamWorker : IAsyncDisposable
         _standby?.Follow(_tables, Task.CompletedTask);
     }
 
+    private IStateTable TableOf(StoreNode node, int partition) =>
+        _tables.TryGetValue(new TopicPartition(node.Topic, partition), out var known) ? known.Table : OpenTable(node, partition);
+
     private IStateTable OpenTable(StoreNode node, int partition) =>
         _folder?.Table($"{node.Name}-{partition}@{_topics[node.Topic].Id:N}") ?? new MemoryTable(node.IsOrdered || _options.Stores is not null);
 
-    /// <summary>The topic of each store has as many partitions as its part.</summary>
+    /// <summary>Takes the partition count from a store's topic, which has as many partitions as its subtopology.</summary>
     private KeyCheck KeysOf(Part part) => new(
         _topology, part, _topology.Stores.Find(store => store.Part.Root == part) is { } store ? _topics[store.Topic].Partitions.Length : 1, problem => _log.Warning("{0}", problem));
 
     private static IEnumerable<TopicPartition> TablesOf(TaskRun run) => run.Task.Stores.Keys.Select(store => new TopicPartition(store.Topic, run.Task.Partition));
 
-    /// <param name="before">Its stores may be those of a task that has just left.</param>
+    /// <param name="before">Completes when the stores are free: a task that was just revoked may still be writing to them.</param>
     private async Task LoadAsync(TaskRun run, Task before)
     {
         try
@@ -523,7 +526,7 @@ internal sealed class StreamWorker : IAsyncDisposable
                     run.IsReady = true;
                     _reporter.HasNews();
                     _consumer.Resume(run.Partitions);
-                    _log.Info("{0} processes {1}, after {2} ms; {3} records of its state were missing here", _topology.Name, string.Join(", ", run.Partitions), NowMs - began, count);
+                    _log.Info("{0} processes {1}, after {2} ms; restored {3} records of state", _topology.Name, string.Join(", ", run.Partitions), NowMs - began, count);
                 }
 
                 return Task.CompletedTask;
@@ -531,7 +534,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         }
         catch (PartitionGoneException)
         {
-            // The worker is about to hear of it.
+            // The revocation callback will follow.
         }
         catch (Exception failed) when (!run.Ended.IsCancellationRequested)
         {
@@ -539,18 +542,21 @@ internal sealed class StreamWorker : IAsyncDisposable
         }
         catch (Exception) when (run.Ended.IsCancellationRequested)
         {
-            // Somebody else has the partitions.
+            // The partitions were revoked.
         }
     }
 
-    /// <summary>Of a table, for whoever asks.</summary>
-    /// <returns>Null: the partition is not here.</returns>
+    /// <summary>Executes an interactive query on the worker's loop.</summary>
+    /// <returns>Null if this instance does not have the partition ready.</returns>
     private async Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>?> AnswerAsync(StoreQuery query)
     {
         var answer = new TaskCompletionSource<IReadOnlyList<KeyValuePair<byte[], byte[]>>?>(TaskCreationOptions.RunContinuationsAsynchronously);
         var answering = CallAsync(() =>
         {
-            var store = _tasks.Runs.Where(run => run.IsReady && run.Task.Partition == query.Partition).SelectMany(run => run.Task.Stores).FirstOrDefault(store => store.Key.Name == query.Store).Value;
+            var store = _tasks.Runs
+                .Where(run => run.IsReady && run.Task.Partition == query.Partition)
+                .SelectMany(run => run.Task.Stores)
+                .FirstOrDefault(store => store.Key.Name == query.Store).Value;
             answer.SetResult(store?.Committed(query.From, query.End).Take(query.Limit).ToArray());
             return Task.CompletedTask;
         });
@@ -560,7 +566,7 @@ internal sealed class StreamWorker : IAsyncDisposable
 
     private (IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions) Describe() => _tasks.Describe(_consumer);
 
-    /// <summary>Has the worker's loop do something.</summary>
+    /// <summary>Runs an action on the worker's loop.</summary>
     private Task CallAsync(Func<Task> call)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

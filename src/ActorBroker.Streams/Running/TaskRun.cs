@@ -4,11 +4,11 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>A task that this process runs, and the records that wait for it.</summary>
+/// <summary>An active task of this instance, with its buffered records.</summary>
 /// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
 internal sealed class TaskRun : IDisposable
 {
-    /// <summary>For events that another partition may have, whose leader may be changing. It may also be the transaction of somebody who is in no hurry.</summary>
+    /// <summary>The longest wait for possibly older events in another partition, which may be failing over or blocked by a long transaction.</summary>
     private const long WaitMaxMs = 10_000;
 
     private readonly CancellationTokenSource _ended = new();
@@ -24,23 +24,23 @@ internal sealed class TaskRun : IDisposable
 
     public IdleClock Clock { get; } = new();
 
-    /// <summary>Of each store, what was sent since the last commit.</summary>
+    /// <summary>Each store's changelog records sent since the last commit.</summary>
     public Dictionary<StoreNode, SentChanges> Changed { get; } = [];
 
-    /// <summary>Fills its stores.</summary>
+    /// <summary>The restoration of its stores.</summary>
     public Task Loading { get; set; } = System.Threading.Tasks.Task.CompletedTask;
 
-    /// <summary>Its stores are filled.</summary>
+    /// <summary>Whether its stores are restored.</summary>
     public bool IsReady { get; set; }
 
-    /// <summary>Its partitions are somebody else's.</summary>
+    /// <summary>Cancelled when its partitions are revoked.</summary>
     public CancellationToken Ended { get; }
 
     public TopicPartition[] Partitions => [.. Inboxes.Select(inbox => inbox.Partition)];
 
     public bool IsIdle => Array.TrueForAll(Inboxes, inbox => inbox.Records.Count == 0);
 
-    /// <summary>Where the oldest event waits. Null: nothing does, or an older one may be on its way in another partition.</summary>
+    /// <summary>The inbox with the oldest event. Null if all are empty, or if another partition may still deliver an older event.</summary>
     public Inbox? Next(Func<TopicPartition, bool> isAtEnd, long nowMs)
     {
         var (next, mayBeOlder) = (default(Inbox), false);
@@ -56,14 +56,17 @@ internal sealed class TaskRun : IDisposable
             }
         }
 
-        _waitsSinceMs = !mayBeOlder ? 0 : _waitsSinceMs == 0 ? nowMs : _waitsSinceMs;
+        if (!mayBeOlder) _waitsSinceMs = 0;
+        else if (_waitsSinceMs == 0) _waitsSinceMs = nowMs;
         return mayBeOlder && nowMs - _waitsSinceMs < WaitMaxMs ? null : next;
     }
 
-    /// <summary>All since the last commit has happened.</summary>
+    /// <summary>Applies the pending changes to the local stores, after a successful commit.</summary>
     public void Commit()
     {
-        Task.Commit(node => node.IsSource ? Array.Find(Inboxes, inbox => inbox.Partition.Topic == node.Topic)?.Next : Changed.TryGetValue(node, out var last) ? last.Next : null);
+        Task.Commit(node => node.IsSource
+            ? Array.Find(Inboxes, inbox => inbox.Partition.Topic == node.Topic)?.Next
+            : Changed.GetValueOrDefault(node)?.Next);
         Changed.Clear();
         foreach (var inbox in Inboxes)
         {
@@ -71,7 +74,7 @@ internal sealed class TaskRun : IDisposable
         }
     }
 
-    /// <summary>Goes back to the last commit, as if nothing had come since.</summary>
+    /// <summary>Discards all records and changes since the last commit.</summary>
     public void Rollback()
     {
         foreach (var inbox in Inboxes)
@@ -91,19 +94,19 @@ internal sealed class TaskRun : IDisposable
     }
 }
 
-/// <summary>What has come of one partition.</summary>
+/// <summary>The buffered records and the offsets of one partition.</summary>
 internal sealed class Inbox(TopicPartition partition)
 {
     public TopicPartition Partition { get; } = partition;
 
     public Queue<Arrived> Records { get; } = [];
 
-    /// <summary>It has enough for now.</summary>
+    /// <summary>Whether the partition is paused because the buffer is full.</summary>
     public bool IsPaused { get; set; }
 
-    /// <summary>Offset behind the last record that was processed since the last commit; null: none was.</summary>
+    /// <summary>The offset after the last record processed since the last commit, or null if there is none.</summary>
     public Offset? Next { get; set; }
 
-    /// <summary>Last position that was committed here; null: none was.</summary>
+    /// <summary>The last offset that this task committed, or null.</summary>
     public Offset? Committed { get; set; }
 }

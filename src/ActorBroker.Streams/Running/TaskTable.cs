@@ -7,11 +7,11 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>The tasks for the partitions that this process has.</summary>
+/// <summary>The tasks for the partitions assigned to this instance.</summary>
 /// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
-/// <param name="tables">What is committed of a store, by partition.</param>
-/// <param name="globals">Tables that all tasks have together.</param>
-/// <param name="keys">Makes what looks at the keys of a task of that part.</param>
+/// <param name="tables">Returns the committed state of a store partition.</param>
+/// <param name="globals">Returns a global table, which all tasks share.</param>
+/// <param name="keys">Creates the partitioning check for a task of a subtopology.</param>
 internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<Part, KeyCheck> keys, TimeProvider clock)
 {
     private readonly Dictionary<string, Part> _parts = topology.Sources.ToDictionary(source => source.Topic, source => source.Part.Root);
@@ -22,13 +22,13 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
 
     public IReadOnlyList<TaskRun> Runs => _runs;
 
-    /// <summary>Complete when nobody fills the stores of tasks any more that are not here.</summary>
+    /// <summary>Completes when the restoration of every removed task has stopped.</summary>
     public Task Left { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Null: no task reads it, or none any more.</summary>
+    /// <summary>The partition's inbox, or null if no task reads it.</summary>
     public Inbox? Find(TopicPartition partition) => _reading.TryGetValue(partition, out var found) ? found.Inbox : null;
 
-    /// <returns>New tasks, whose stores are to be filled.</returns>
+    /// <returns>The new tasks, whose stores must be restored.</returns>
     public List<TaskRun> Add(IEnumerable<TopicPartition> partitions)
     {
         var made = new List<TaskRun>();
@@ -38,7 +38,7 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
             var together = Together(partition);
             if (!together.All(_assigned.Contains) || _reading.ContainsKey(partition))
             {
-                continue;    // the rest is to come
+                continue;    // the task's other partitions are not assigned yet
             }
 
             var number = partition.Partition;
@@ -64,7 +64,7 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
         return made;
     }
 
-    /// <param name="pause">For partitions that stay, and whose tasks cannot go on without the others.</param>
+    /// <param name="pause">Pauses partitions that stay assigned, but whose task has lost another of its partitions.</param>
     /// <returns>The tasks that have ended.</returns>
     public List<TaskRun> Remove(IEnumerable<TopicPartition> partitions, Action<IEnumerable<TopicPartition>> pause)
     {
@@ -90,7 +90,7 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
         return ended;
     }
 
-    /// <summary>Tells the tasks who of their senders is behind.</summary>
+    /// <summary>Updates the tasks with the lag of their senders.</summary>
     public void Know(SenderReport report, Consumer<byte[], byte[]> consumer)
     {
         foreach (var run in _runs.Where(run => run.IsReady))
@@ -104,18 +104,23 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
         }
     }
 
-    /// <summary>What the tasks that are ready have, and how far they have read.</summary>
+    /// <summary>The store partitions and the consumer positions of the tasks that are ready.</summary>
     public (IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions) Describe(Consumer<byte[], byte[]> consumer)
     {
         var ready = _runs.Where(run => run.IsReady).ToArray();
-        return (
-            ready.SelectMany(run => run.Task.Stores.Keys, (run, store) => (store.Name, run.Task.Partition)).GroupBy(store => store.Name).ToDictionary(store => store.Key, store => store.Select(each => each.Partition).Order().ToArray()),
-            [.. ready.SelectMany(run => run.Partitions).Select(partition => new PartitionReport(partition.Topic, partition.Partition, consumer.Position(partition)?.Value, consumer.Lag(partition)))]);
+        var stores = ready
+            .SelectMany(run => run.Task.Stores.Keys, (run, store) => (store.Name, run.Task.Partition))
+            .GroupBy(store => store.Name)
+            .ToDictionary(store => store.Key, store => store.Select(each => each.Partition).Order().ToArray());
+        var partitions = ready
+            .SelectMany(run => run.Partitions)
+            .Select(each => new PartitionReport(each.Topic, each.Partition, consumer.Position(each)?.Value, consumer.Lag(each)));
+        return (stores, [.. partitions]);
     }
 
     public void Clear() => Remove([.. _assigned], static _ => { });
 
-    /// <summary>The partitions that one task has to read for this one: where it finds keys in several topics, all of the same number.</summary>
+    /// <summary>The partitions that belong to the same task. If its topics must be co-partitioned, these are all partitions with the same number.</summary>
     private TopicPartition[] Together(TopicPartition partition)
     {
         var part = _parts[partition.Topic];

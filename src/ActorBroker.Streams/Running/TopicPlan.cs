@@ -3,20 +3,20 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Running;
 
-/// <summary>Sees to it, before anything is read, that a topology's topics fit together, and that its own ones are there.</summary>
+/// <summary>Checks at startup that a topology's topics are co-partitioned where necessary, and creates its internal topics.</summary>
 internal sealed class TopicPlan
 {
-    /// <summary>What to do when a topic that is read has other partitions than before.</summary>
-    public const string BeginAnew = "Give the topology another name, or delete its own topics to start over.";
+    /// <summary>The remedy for a source topic whose partition count has changed.</summary>
+    public const string BeginAnew = "Give the topology another name, or delete its internal topics to start over.";
 
     private readonly Topology _topology;
     private readonly Dictionary<string, int> _partitions;
 
-    /// <param name="partitions">Of the topics that others write.</param>
+    /// <param name="partitions">The partition counts of the external source topics.</param>
     public TopicPlan(Topology topology, Dictionary<string, int> partitions) => (_topology, _partitions) = (topology, partitions);
 
-    /// <summary>The topology's own topics. Partitions −1: as many as new topics have.</summary>
-    /// <exception cref="InvalidOperationException">An operator needs the partitions of several topics to have the same keys, and their numbers differ.</exception>
+    /// <summary>The internal topics. A partition count of −1 means the broker's default.</summary>
+    /// <exception cref="InvalidOperationException">An operator needs co-partitioned topics, but their partition counts differ.</exception>
     public IEnumerable<NewTopic> OwnTopics()
     {
         foreach (var part in _topology.Sources.Select(source => source.Part.Root).Distinct())
@@ -24,7 +24,7 @@ internal sealed class TopicPlan
             RequireSameCounts(part);
         }
 
-        // What is on its way to another key must not be lost, however long the application is away: it is deleted when it was read.
+        // Repartition topics have unlimited retention, so that no downtime loses records. Consumed records are deleted explicitly.
         var keyed = _topology.Sources.Where(source => source.WrittenBy is not null)
             .Select(source => new NewTopic(source.Topic, CountOf(source.Part.Root), Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
         var changelogs = _topology.Stores.Where(store => !store.IsSource)
@@ -34,7 +34,7 @@ internal sealed class TopicPlan
         return keyed.Append(members).Concat(changelogs).Concat(_topology.OwnSinks.Select(topic => new NewTopic(topic))).Append(forms);
     }
 
-    /// <returns>The topics of stores.</returns>
+    /// <returns>The stores' topics.</returns>
     public static async Task<IReadOnlyDictionary<string, TopicDescription>> CarryOutAsync(Topology topology, BrokerAdmin admin, CancellationToken ct)
     {
         string[] read = [.. topology.Sources.Where(source => source.WrittenBy is null).Select(source => source.Topic)];
@@ -45,7 +45,7 @@ internal sealed class TopicPlan
             if (topic.Partitions > 0 && count != topic.Partitions)
             {
                 throw new InvalidOperationException(
-                    $"Topic '{topic.Name}' of topology {topology.Name} has {count} partitions, and {topic.Partitions} are needed: those of a topic that it reads have changed. "
+                    $"Topic '{topic.Name}' of topology {topology.Name} has {count} partitions, but needs {topic.Partitions}: the partition count of a source topic has changed. "
                     + BeginAnew);
             }
         }
@@ -62,7 +62,7 @@ internal sealed class TopicPlan
         }
         catch (UnknownTopicOrPartitionException missing)
         {
-            throw new UnknownTopicOrPartitionException($"Topology {topology.Name} reads {string.Join(", ", read)}: create what is missing first. {missing.Message}");
+            throw new UnknownTopicOrPartitionException($"Topology {topology.Name} reads {string.Join(", ", read)}: create the missing topics first. {missing.Message}");
         }
     }
 
@@ -77,10 +77,10 @@ internal sealed class TopicPlan
         }
     }
 
-    /// <summary>As many as the topics that it reads together with its own; else as many as the parts have that write for it.</summary>
-    private int CountOf(Part part) => CountOf(part, []) ?? throw new InvalidOperationException($"Topology {_topology.Name} reads no topic but its own.");
+    /// <summary>The partition count of a subtopology: that of its external source topics, or else that of its upstream subtopologies.</summary>
+    private int CountOf(Part part) => CountOf(part, []) ?? throw new InvalidOperationException($"Topology {_topology.Name} reads only its internal topics.");
 
-    /// <param name="asked">Parts that are looked at already: two may write for each other.</param>
+    /// <param name="asked">The subtopologies already visited, because they may form a cycle.</param>
     private int? CountOf(Part part, HashSet<Part> asked)
     {
         if (!asked.Add(part))

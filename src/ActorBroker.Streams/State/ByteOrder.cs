@@ -1,12 +1,12 @@
 namespace ActorBroker.Streams.State;
 
-/// <summary>Keys as bytes, in their order, each byte from 0 to 255.</summary>
+/// <summary>Compares keys lexicographically, as unsigned bytes.</summary>
 internal sealed class ByteOrder : IComparer<byte[]>, IEqualityComparer<byte[]>
 {
     public static readonly ByteOrder Instance = new();
 
-    /// <summary>The part of a set from a key to before another one.</summary>
-    /// <param name="end">Null: to the last one.</param>
+    /// <summary>The keys of a set that are in [from, end).</summary>
+    /// <param name="end">Null for no upper bound.</param>
     public static IEnumerable<byte[]> Within(SortedSet<byte[]> keys, byte[] from, byte[]? end)
     {
         var last = end ?? keys.Max;

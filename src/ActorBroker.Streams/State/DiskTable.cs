@@ -5,10 +5,10 @@ using RocksDbSharp;
 
 namespace ActorBroker.Streams.State;
 
-/// <summary>A column family of a <see cref="StateFolder"/>. The default one has where each is read on from, and since when.</summary>
+/// <summary>A column family of a <see cref="StateFolder"/>. The default column family holds each table's checkpoint: its changelog offset and the time of writing.</summary>
 internal sealed class DiskTable : IStateTable
 {
-    /// <summary>An older store is filled from the beginning: keys may have been deleted since, and their tombstones with them (a topic's delete.retention.ms, a day).</summary>
+    /// <summary>An older store is restored from scratch, because compaction may have removed tombstones since (delete.retention.ms, one day by default).</summary>
     private static readonly TimeSpan AgeMax = TimeSpan.FromHours(12);
 
     private readonly RocksDb _db;
@@ -106,7 +106,7 @@ internal sealed class DiskTable : IStateTable
         _db.Write(batch);
     }
 
-    /// <summary>RocksDB finds the place of a key much sooner near that of the one before. By the first eight bytes in which keys differ, as numbers are quickly sorted.</summary>
+    /// <summary>Sorts approximately, because RocksDB inserts a key much faster near the previous one. For speed, only the eight bytes after the common prefix are compared, as a number.</summary>
     private static KeyValuePair<byte[], byte[]?>[] NearlyInOrder(IReadOnlyCollection<KeyValuePair<byte[], byte[]?>> changes)
     {
         var sorted = changes.ToArray();

@@ -2,24 +2,24 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.State;
 
-/// <summary>What is committed of a store: keys and values as bytes, in the order of the keys, each byte from 0 to 255.</summary>
-/// <remarks>One thread at a time.</remarks>
+/// <summary>A store's committed state: keys and values as bytes, in unsigned byte order of the keys.</summary>
+/// <remarks>Not thread-safe.</remarks>
 internal interface IStateTable
 {
-    /// <summary>Where the store's topic is to be read on from, to bring it up to date. Null: from the beginning, as it is empty.</summary>
+    /// <summary>The offset in the store's topic at which restoration continues. Null if the table must be restored from the beginning.</summary>
     Offset? Next { get; }
 
     byte[]? Get(byte[] key);
 
-    /// <summary>From a key to before another one, in order, as they are asked for. Nothing may be written meanwhile.</summary>
-    /// <param name="end">Null: to the last one.</param>
+    /// <summary>Lazily enumerates [from, end) in key order. The table must not be modified during the enumeration.</summary>
+    /// <param name="end">Null for no upper bound.</param>
     IEnumerable<KeyValuePair<byte[], byte[]>> Range(byte[] from, byte[]? end);
 
-    /// <summary>Writes all of it, or nothing.</summary>
+    /// <summary>Applies the changes atomically.</summary>
     /// <param name="changes">Each key once. A null value deletes the key.</param>
-    /// <param name="next">Null: as it was.</param>
+    /// <param name="next">The new <see cref="Next"/>; null leaves it unchanged.</param>
     void Write(IReadOnlyCollection<KeyValuePair<byte[], byte[]?>> changes, Offset? next);
 
-    /// <summary>Forgets everything.</summary>
+    /// <summary>Deletes all entries and resets <see cref="Next"/>.</summary>
     void Clear();
 }

@@ -3,15 +3,15 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Streams.State;
 
-/// <summary>What a <see cref="DiskTable"/> has of the keys that were asked for, also that it has nothing: RocksDB takes longer to find one than a count takes for all the rest.</summary>
-/// <remarks>A full one keeps what it has, which serves a part of the keys where they come in turns. When it has turned away many, others are in use by now, and it begins anew.</remarks>
+/// <summary>A read cache for a <see cref="DiskTable"/>, including misses. A RocksDB lookup costs more than all the other work of a simple count.</summary>
+/// <remarks>A full cache evicts nothing, so a cyclic access pattern still gets some hits. After many rejected keys the working set has probably changed, and the cache is cleared.</remarks>
 /// <param name="bytesMax">Its share of the memory, which shrinks when more tables are opened.</param>
 internal sealed class KeyCache(Func<long> bytesMax)
 {
-    /// <summary>The heads of two arrays, and a place in the dictionary.</summary>
+    /// <summary>The overhead of an entry: two array headers and a dictionary slot.</summary>
     private const int EntryBytes = 96;
 
-    /// <summary>For each key that it has.</summary>
+    /// <summary>The cache is cleared after this many rejections per cached key.</summary>
     private const int RefusalsMax = 8;
 
     private Dictionary<byte[], byte[]?> _entries = new(ByteOrder.Instance);
@@ -20,7 +20,7 @@ internal sealed class KeyCache(Func<long> bytesMax)
 
     public bool TryGet(byte[] key, out byte[]? value) => _entries.TryGetValue(key, out value);
 
-    /// <summary>A key that it does not have was read from the disk.</summary>
+    /// <summary>Caches a key that was just read from disk, if there is room.</summary>
     public void Offer(byte[] key, byte[]? value)
     {
         var bytes = EntryBytes + key.Length + (value?.Length ?? 0);
@@ -35,7 +35,7 @@ internal sealed class KeyCache(Func<long> bytesMax)
         }
     }
 
-    /// <param name="value">Null: the key is deleted.</param>
+    /// <param name="value">Null if the key was deleted.</param>
     public void Written(byte[] key, byte[]? value)
     {
         ref var kept = ref CollectionsMarshal.GetValueRefOrNullRef(_entries, key);

@@ -2,8 +2,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.State;
 
-/// <summary>Ends with the process.</summary>
-/// <param name="isOrdered">Ranges are asked for.</param>
+/// <summary>An in-memory state table.</summary>
+/// <param name="isOrdered">Whether range queries are needed.</param>
 internal sealed class MemoryTable(bool isOrdered) : IStateTable
 {
     private readonly Dictionary<byte[], byte[]> _entries = new(ByteOrder.Instance);

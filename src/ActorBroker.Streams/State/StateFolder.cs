@@ -4,9 +4,8 @@ namespace ActorBroker.Streams.State;
 
 #pragma warning disable RS0030 // RocksDB has files of its own
 
-/// <summary>Stores on disk, in RocksDB: more than memory holds, and a process that starts again reads only what is missing.</summary>
-/// <remarks>Measured with a million keys that are read and written again: ZoneTree is a third faster and takes twice the memory; LightningDB's native library did not load on a plain Debian. What is here can be
-/// made anew from its topics: so nothing is forced to the disk, and a damaged folder is deleted.</remarks>
+/// <summary>State stores in RocksDB. They can exceed memory, and a restarted process restores only the missing records.</summary>
+/// <remarks>The state can be restored from its topics, so writes are not fsynced and a corrupt folder is deleted. Of the alternatives, measured with a million keys that are read and rewritten, ZoneTree is a third faster but takes twice the memory, and LightningDB's native library did not load on a plain Debian.</remarks>
 internal sealed class StateFolder : IDisposable
 {
     public const long KeyCacheBytesDefault = 128 << 20;
@@ -36,7 +35,7 @@ internal sealed class StateFolder : IDisposable
         _db = RocksDb.Open(options, path, families);
     }
 
-    /// <exception cref="InvalidOperationException">Another run uses it, or it cannot be made.</exception>
+    /// <exception cref="InvalidOperationException">The folder is in use by another run, or cannot be created.</exception>
     public static StateFolder Open(string path, TimeProvider clock, long keyCacheBytes = KeyCacheBytesDefault)
     {
         try
@@ -64,7 +63,7 @@ internal sealed class StateFolder : IDisposable
         }
     }
 
-    /// <param name="name">With the id of its topic: one that was made anew has other records.</param>
+    /// <param name="name">Includes the topic ID, because a recreated topic has different records.</param>
     public IStateTable Table(string name)
     {
         if (!_db.TryGetColumnFamily(name, out var family))

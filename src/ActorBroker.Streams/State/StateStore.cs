@@ -2,10 +2,10 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.State;
 
-/// <summary>What one operator of one task remembers: keys and values as bytes. Changes count when they are committed, and are taken back otherwise.</summary>
+/// <summary>The state of one operator in one task, with keys and values as bytes. Changes are buffered until they are committed or rolled back.</summary>
 /// <remarks>Owner: the task.</remarks>
-/// <param name="table">What is committed.</param>
-/// <param name="isOrdered">Ranges are asked for.</param>
+/// <param name="table">The committed state.</param>
+/// <param name="isOrdered">Whether range queries are needed.</param>
 internal sealed class StateStore(string name, IStateTable table, bool isOrdered)
 {
     private readonly Dictionary<byte[], byte[]?> _changes = new(ByteOrder.Instance);
@@ -17,7 +17,7 @@ internal sealed class StateStore(string name, IStateTable table, bool isOrdered)
     /// <summary>See <see cref="IStateTable.Next"/>.</summary>
     public Offset? Next => table.Next;
 
-    /// <summary>Since the last commit; a null value: the key was deleted.</summary>
+    /// <summary>The changes since the last commit. A null value is a deletion.</summary>
     public IReadOnlyCollection<KeyValuePair<byte[], byte[]?>> Changes => _changes;
 
     public byte[]? Get(byte[] key) => _changes.TryGetValue(key, out var changed) ? changed : table.Get(key);
@@ -30,20 +30,20 @@ internal sealed class StateStore(string name, IStateTable table, bool isOrdered)
         _changed?.Add(key);
     }
 
-    /// <summary>What was committed last, from a key to before another one, in order. Only where the table is ordered.</summary>
-    /// <param name="end">Null: to the last one.</param>
+    /// <summary>The committed entries in [from, end), in key order. Requires an ordered table.</summary>
+    /// <param name="end">Null for no upper bound.</param>
     public IEnumerable<KeyValuePair<byte[], byte[]>> Committed(byte[] from, byte[]? end) => table.Range(from, end);
 
-    /// <summary>All keys from <paramref name="from"/> to before <paramref name="end"/>, in order, as they are now.</summary>
+    /// <summary>The entries in [<paramref name="from"/>, <paramref name="end"/>), in key order, including uncommitted changes.</summary>
     public List<KeyValuePair<byte[], byte[]>> Scan(byte[] from, byte[] end) => ByteOrder.Instance.Compare(from, end) >= 0 ? [] : [.. Range(from, end)];
 
-    /// <summary>All keys that are not empty, in order, as they are asked for. Nothing may be changed meanwhile.</summary>
+    /// <summary>Lazily enumerates all entries with a non-empty key, in key order. The store must not be modified during the enumeration.</summary>
     public IEnumerable<KeyValuePair<byte[], byte[]>> All => Range([0], null);
 
-    /// <summary>What was changed so far stays when the next record fails.</summary>
+    /// <summary>Sets a savepoint: earlier changes are kept if the next record fails.</summary>
     public void BeginRecord() => _undo.Clear();
 
-    /// <summary>Takes back what the record in hand has changed.</summary>
+    /// <summary>Undoes the changes since <see cref="BeginRecord"/>.</summary>
     public void UndoRecord()
     {
         foreach (var (key, wasChanged, before) in Enumerable.Reverse(_undo))
@@ -62,7 +62,7 @@ internal sealed class StateStore(string name, IStateTable table, bool isOrdered)
         _undo.Clear();
     }
 
-    /// <param name="next">Behind the changes in the store's topic; null: there are none.</param>
+    /// <param name="next">The offset after these changes in the store's topic; null if there are none.</param>
     public void Commit(Offset? next)
     {
         if (_changes.Count > 0 || next is not null)
@@ -80,14 +80,14 @@ internal sealed class StateStore(string name, IStateTable table, bool isOrdered)
         _undo.Clear();
     }
 
-    /// <summary>Forgets everything, to be filled from the beginning.</summary>
+    /// <summary>Deletes all state, so that the store can be restored from the beginning.</summary>
     public void Clear()
     {
         Rollback();
         table.Clear();
     }
 
-    /// <summary>The table's and the changed ones, of which each is in order.</summary>
+    /// <summary>Merges the committed entries with the uncommitted changes, both of which are sorted.</summary>
     private IEnumerable<KeyValuePair<byte[], byte[]>> Range(byte[] from, byte[]? end)
     {
         using var changed = ByteOrder.Within(_changed!, from, end).GetEnumerator();

@@ -2,19 +2,20 @@ using Akka.Streams;
 
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>A flow of Akka.Streams between two operators. A task only collects its events; before the task commits, they go through it in batches.</summary>
-/// <param name="name">For messages.</param>
-/// <param name="run">Makes the flow anew, and gives all that comes out of it.</param>
+/// <summary>An Akka.Streams flow between two operators. A task queues the events, and runs them through the flow in batches before it commits.</summary>
+/// <param name="name">The operator name, for error messages.</param>
+/// <param name="run">Materializes the flow for one batch, and returns its output.</param>
 internal sealed class FlowPassage(string name, int batchMax, Func<IEnumerable<Arrived>, IMaterializer, Task<Outgoing[]>> run)
 {
     public int BatchMax => batchMax;
 
-    /// <exception cref="StreamException">The flow fails by an event, and the topology has no dead letters. The task must not commit.</exception>
+    /// <exception cref="StreamException">The flow failed on an event, and the topology has no dead-letter topic. The task must not commit.</exception>
     public async Task PassAsync(TaskScope scope, FlowEvent[] batch, IMaterializer materializer)
     {
         var first = batch[0];
         scope.Begin();
-        (scope.Operator, scope.InHand) = (batch.Length == 1 ? name : $"{name}, by one of {batch.Length} events of which the first is named,", (first.Record.From, first.Record.Offset));
+        scope.Operator = batch.Length == 1 ? name : $"{name}, in a batch of {batch.Length} events starting with this record,";
+        scope.InHand = (first.Record.From, first.Record.Offset);
         try
         {
             foreach (var result in await run(batch.Select(each => each.Record), materializer).ConfigureAwait(false))
@@ -28,7 +29,7 @@ internal sealed class FlowPassage(string name, int batchMax, Func<IEnumerable<Ar
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
-            // Which of them was it?
+            // Retry the events one at a time, to find the one that fails.
             foreach (var each in batch)
             {
                 await PassAsync(scope, [each], materializer).ConfigureAwait(false);
@@ -37,7 +38,7 @@ internal sealed class FlowPassage(string name, int batchMax, Func<IEnumerable<Ar
     }
 }
 
-/// <summary>An event that waits for a flow.</summary>
-/// <param name="Record">With partition and offset of the record that it was made of.</param>
-/// <param name="TaskTimeMs">How far the task was then.</param>
+/// <summary>An event queued for a flow.</summary>
+/// <param name="Record">The event, with the partition and offset of its source record.</param>
+/// <param name="TaskTimeMs">The task's stream time when the event was queued.</param>
 internal readonly record struct FlowEvent(FlowPassage Flow, Arrived Record, long TaskTimeMs);

@@ -1,16 +1,16 @@
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>The time of a task where no record comes: it goes on from that of the newest event, as fast as the clock. So the last window closes as well, also where old events are read again.</summary>
+/// <summary>Advances an idle task's stream time from its newest event at wall-clock speed. The last window therefore closes, even when old events are replayed.</summary>
 internal sealed class IdleClock
 {
     private long _eventMs = long.MinValue;
     private long _heardMs;
 
-    /// <summary>The task has taken a record, or begins.</summary>
-    /// <param name="nowMs">By any clock, in milliseconds.</param>
+    /// <summary>Call when the task starts, and after it has processed records.</summary>
+    /// <param name="nowMs">The current time in milliseconds, from any fixed origin.</param>
     public void Heard(StreamTask task, long nowMs) => (_eventMs, _heardMs) = (task.NewestMs, nowMs);
 
-    /// <summary>Nothing is there for the task.</summary>
+    /// <summary>Call while the task has no input.</summary>
     public void Idle(StreamTask task, long nowMs)
     {
         if (_eventMs != long.MinValue && nowMs - _heardMs >= task.IdleAfterMs)

@@ -1,19 +1,19 @@
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>Notices records of other producers whose keys are not where the topology looks for them: librdkafka shares keys out by another hash than all other clients.</summary>
+/// <summary>Detects input records that are not in the partition where the topology expects their key. By default, librdkafka partitions with a different hash than other clients.</summary>
 /// <remarks>Owner: one task.</remarks>
-/// <param name="partitions">Of the task's topics.</param>
-/// <param name="warn">Told once, where nothing is known to go wrong by it.</param>
+/// <param name="partitions">The partition count of the task's topics.</param>
+/// <param name="warn">Called once for a mismatch that is not known to cause wrong results.</param>
 internal sealed class KeyCheck(Topology topology, Part part, int partitions, Action<string> warn)
 {
-    /// <summary>Where only a warning can come of it, so many records are enough to find a producer that does it.</summary>
+    /// <summary>If a mismatch would only cause a warning, a sample of this many records is enough.</summary>
     private const int LookedAtMax = 1000;
 
-    /// <summary>The keys are to meet some that the topology has shared out itself.</summary>
+    /// <summary>Whether the keys must match those of a topic that the topology has repartitioned itself.</summary>
     private readonly bool _meetsOwn = part.Needs is not null && topology.Sources.Exists(source => source.Part.Root == part && source.WrittenBy is not null);
     private int _looksLeft = part.Needs is null ? 0 : LookedAtMax;
 
-    /// <returns>Why it cannot be processed; null: it can.</returns>
+    /// <returns>The reason why the record cannot be processed, or null.</returns>
     public Exception? FindProblem(in Arrived record)
     {
         if (partitions == 1 || record.Key is null || (!_meetsOwn && _looksLeft == 0))
@@ -31,7 +31,7 @@ internal sealed class KeyCheck(Topology topology, Part part, int partitions, Act
         var problem = $"its key belongs to partition {wanted}: give producers on librdkafka (kcat, Confluent.Kafka) partitioner=murmur2_random, or have KeyBy repartition the topic";
         if (_meetsOwn)
         {
-            return new InvalidOperationException($"it would not be found, since {problem}");
+            return new InvalidOperationException($"lookups would miss it, because {problem}");
         }
 
         _looksLeft = 0;

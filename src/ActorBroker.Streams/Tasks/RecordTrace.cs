@@ -5,12 +5,11 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>The spans of one record on its way through a task: <c>process</c>, and in it one for each operator, until the next one takes over. They are current
-/// meanwhile, so that what an operator's own code traces is part of them.</summary>
+/// <summary>The spans of one record in a task: <c>process</c>, with a child for each operator that lasts until the next operator starts. The spans are current, so spans from application code become their children.</summary>
 /// <remarks>Owner: the <see cref="TaskScope"/>.</remarks>
 internal sealed class RecordTrace : IDisposable
 {
-    /// <summary>An operator may make any number of events of one.</summary>
+    /// <summary>Limits the child spans, because an operator may emit any number of events for one record.</summary>
     private const int StepsMax = 100;
 
     private static readonly ActivitySource Source = new(Topology.ActivitySourceName);
@@ -21,7 +20,7 @@ internal sealed class RecordTrace : IDisposable
 
     private RecordTrace(Activity process) => _process = process;
 
-    /// <returns>Null: nobody listens, or the record has no <see cref="TraceParent"/> that is sampled.</returns>
+    /// <returns>Null if there is no listener, or the record has no sampled <see cref="TraceParent"/>.</returns>
     public static RecordTrace? Begin(in Arrived record) => Source.HasListeners() ? BeginHeard(record) : null;
 
     public void Enter(string name)
@@ -30,11 +29,11 @@ internal sealed class RecordTrace : IDisposable
         _step = ++_steps <= StepsMax ? Source.StartActivity(name) : null;
     }
 
-    /// <summary>The headers of a record that is made of this one: what happens to it later is part of the span that has made it.</summary>
+    /// <summary>The headers for an output record, with the current span as its trace parent.</summary>
     public IReadOnlyList<RecordHeader> PassOn(IReadOnlyList<RecordHeader> headers) =>
         [.. headers.Where(header => header.Key != TraceParent.Name), new RecordHeader(TraceParent.Name, Encoding.ASCII.GetBytes((_step ?? _process).Id!))];
 
-    /// <summary>By the exception's type alone: its message may hold what the record does.</summary>
+    /// <summary>Records only the exception's type, because its message may contain record data.</summary>
     public void Fail(Exception cause)
     {
         _step?.SetStatus(ActivityStatusCode.Error);
@@ -57,7 +56,7 @@ internal sealed class RecordTrace : IDisposable
         var process = Source.StartActivity($"process {record.From.Topic}", ActivityKind.Consumer, parent);
         if (process is not { Recorded: true })
         {
-            process?.Dispose();    // the header goes on as it is: others may sample more
+            process?.Dispose();    // the header is passed on unchanged, because downstream services may sample more
             return null;
         }
 

@@ -3,14 +3,14 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>A task that sends others events with another key.</summary>
-/// <param name="Source">Number of the topic that it reads, among those of the topology; the first one of several.</param>
+/// <summary>Identifies an upstream task that writes to a repartition topic.</summary>
+/// <param name="Source">The index of its source topic in the topology; the first one if it has several.</param>
 internal readonly record struct Sender(int Source, int Partition)
 {
     private const string Header = "actorbroker.sender";
     private const int Bytes = sizeof(int) + sizeof(int) + sizeof(long);
 
-    /// <summary>Says who has sent an event, and how far he is.</summary>
+    /// <summary>Adds a header with this sender and its stream time.</summary>
     public IReadOnlyList<RecordHeader> Sign(IReadOnlyList<RecordHeader> headers, long timeMs)
     {
         var value = new byte[Bytes];
@@ -20,8 +20,8 @@ internal readonly record struct Sender(int Source, int Partition)
         return [.. headers, new RecordHeader(Header, value)];
     }
 
-    /// <summary>Takes off what <see cref="Sign"/> has added.</summary>
-    /// <returns>Null: it is not signed.</returns>
+    /// <summary>Removes and parses the header that <see cref="Sign"/> added.</summary>
+    /// <returns>Null if the record has no such header.</returns>
     public static (Sender Sender, long TimeMs)? TakeOff(ref Arrived record)
     {
         if (record.Headers is not [.., { Key: Header, Value: { Length: Bytes } value }])

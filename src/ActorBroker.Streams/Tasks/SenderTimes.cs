@@ -2,20 +2,20 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>How far those have come who send a task its events, by one topic. Each reads a partition of its own, at its own speed: one that is behind has old events to send yet, and the task's time waits for it.</summary>
-/// <remarks>One thread at a time. As long as it is not known who is behind, all are; of whom nothing was heard, time stands still.</remarks>
+/// <summary>The watermark of one repartition topic in a task. Its senders consume at different speeds, and a lagging one has yet to send older events, so the task's stream time waits for it.</summary>
+/// <remarks>Not thread-safe. Until the first report, all senders count as lagging. A lagging sender that has not yet sent its time stops stream time.</remarks>
 internal sealed class SenderTimes
 {
     private static readonly Offset Never = new(long.MaxValue);
     private readonly Dictionary<Sender, long> _heard = [];
 
-    /// <summary>Those who are behind, or were, each with the offset in the topic from which on nothing comes of that time.</summary>
+    /// <summary>The senders that lag or lagged, each with the topic offset before which its delayed events lie.</summary>
     private readonly Dictionary<Sender, Offset> _waitedFor = [];
     private Sender[] _all = [];
     private VouchedTime _vouched = new();
     private bool _isKnown;
 
-    /// <summary>Time goes no further, in milliseconds since 1970.</summary>
+    /// <summary>The upper limit of the task's stream time, in Unix milliseconds.</summary>
     public long LimitMs { get; private set; } = long.MinValue;
 
     public void Heard(Sender sender, long timeMs)
@@ -24,10 +24,10 @@ internal sealed class SenderTimes
         FindLimit();
     }
 
-    /// <summary>This is known of all who send.</summary>
-    /// <param name="end">Of the topic's partition, later than that.</param>
-    /// <param name="next">The record that the task takes next.</param>
-    /// <param name="newestMs">Of the task's newest event.</param>
+    /// <summary>Applies a report on all senders.</summary>
+    /// <param name="end">The partition's end offset, read after the senders' lag.</param>
+    /// <param name="next">The offset that the task processes next.</param>
+    /// <param name="newestMs">The timestamp of the task's newest event.</param>
     public void Know(IReadOnlyCollection<(Sender Sender, bool IsBehind)> senders, Offset end, Offset next, long newestMs)
     {
         _all = [.. senders.Select(each => each.Sender)];
@@ -40,7 +40,7 @@ internal sealed class SenderTimes
             }
             else if (!_isKnown || (_waitedFor.TryGetValue(sender, out var until) && until == Never))
             {
-                _waitedFor[sender] = end;    // what it has sent is there, and not yet read
+                _waitedFor[sender] = end;    // its events are in the topic, but not yet consumed
             }
         }
 
@@ -56,7 +56,7 @@ internal sealed class SenderTimes
         FindLimit();
     }
 
-    /// <summary>The task begins, perhaps after a long time.</summary>
+    /// <summary>Resets the state when the task starts, possibly after a long pause.</summary>
     public void Forget()
     {
         _heard.Clear();

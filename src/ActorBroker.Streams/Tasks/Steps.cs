@@ -1,11 +1,11 @@
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>Takes an event, and gives what it makes of it to those behind it before it returns.</summary>
+/// <summary>Processes an event, and synchronously passes the results downstream.</summary>
 internal delegate void Step<TKey, TValue>(in Event<TKey, TValue> next);
 
 internal static class Steps
 {
-    /// <summary>One that gives each event to all of these.</summary>
+    /// <summary>A step that passes each event to all of the given steps.</summary>
     public static Step<TKey, TValue> ToAll<TKey, TValue>(Step<TKey, TValue>[] steps)
     {
         if (steps is [var only])

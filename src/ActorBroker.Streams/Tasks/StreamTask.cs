@@ -5,11 +5,11 @@ using Akka.Streams;
 
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>One part of a topology on one partition, as a state machine without clock, disk or network: records and time come in, records to be written and changes of its stores come out.</summary>
-/// <remarks>One thread at a time. The same for a test, a simulation and a cluster.</remarks>
+/// <summary>One subtopology on one partition, as a state machine without clock, disk or network. Its inputs are records and time; its outputs are records and store changes.</summary>
+/// <remarks>Not thread-safe. The test driver, the simulation and production all use this class.</remarks>
 internal sealed class StreamTask
 {
-    /// <summary>One wrong clock among the producers must not make all others' events late.</summary>
+    /// <summary>Limits future timestamps, so that one producer's wrong clock cannot make all other events late.</summary>
     private const long AheadMaxMs = 24 * 60 * 60 * 1000;
 
     private readonly Func<long> _wallNow;
@@ -19,9 +19,9 @@ internal sealed class StreamTask
     private (Arrived Record, Exception Cause)? _refused;
     private long _aheadFromMs = long.MinValue;
 
-    /// <param name="tables">What is committed of its stores.</param>
-    /// <param name="globals">Tables that all tasks have together, and others fill.</param>
-    /// <param name="wallNow">Milliseconds since 1970, for notes on records that failed.</param>
+    /// <param name="tables">Returns the committed state of a store.</param>
+    /// <param name="globals">Returns a global table, which all tasks share and none writes.</param>
+    /// <param name="wallNow">The wall clock in Unix milliseconds, for dead-letter headers and to detect future timestamps.</param>
     public StreamTask(Topology topology, Part part, int partition, Func<StoreNode, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<long> wallNow)
     {
         (Partition, _wallNow, _scope) = (partition, wallNow, new TaskScope(topology, partition, tables, globals, wallNow));
@@ -35,42 +35,42 @@ internal sealed class StreamTask
 
     public int Partition { get; }
 
-    /// <summary>Looks at what others have written.</summary>
+    /// <summary>Checks the partitioning of records from external topics.</summary>
     public required KeyCheck Keys { private get; init; }
 
     /// <inheritdoc cref="Topology.IdleAfter"/>
     public long IdleAfterMs { get; }
 
-    /// <summary>To be filled before the first record, and then <see cref="Begin"/>.</summary>
+    /// <summary>Restore these before the first record, and then call <see cref="Begin"/>.</summary>
     public IReadOnlyDictionary<StoreNode, StateStore> Stores => _scope.Stores;
 
-    /// <summary>Milliseconds since 1970 of its newest event; <see cref="long.MinValue"/>: there was none.</summary>
+    /// <summary>The timestamp of its newest event in Unix milliseconds; <see cref="long.MinValue"/> if there was none.</summary>
     public long NewestMs => _scope.NewestMs;
 
-    /// <summary>By topic, for those for which <see cref="WaitForSenders"/> was called.</summary>
+    /// <summary>The watermark of each repartition topic. Empty unless <see cref="WaitForSenders"/> was called.</summary>
     public IReadOnlyDictionary<string, SenderTimes> Senders => _senders;
 
-    /// <summary>Whether it has something to do when time passes and no record comes.</summary>
+    /// <summary>Whether any operator reacts to the passage of time.</summary>
     public bool HasClocks => _scope.Clocks.Count > 0;
 
-    /// <summary>Where it is, for people; from any thread, and then perhaps not quite true.</summary>
+    /// <summary>The current operator and record, for diagnostics. Any thread may read it, but may see inconsistent values.</summary>
     public (string Operator, TopicPartition Partition, Offset Offset) Whereabouts => (_scope.Operator, _scope.InHand.Partition, _scope.InHand.Offset);
 
-    /// <summary>Grows as long as its operators return; from any thread.</summary>
+    /// <summary>A progress counter that increases while its operators return. Any thread may read it.</summary>
     public long StepCount => _scope.StepCount;
 
-    /// <summary>What is to be written, in order. Who has written it clears the list.</summary>
+    /// <summary>The records to produce, in order. The caller removes those that it has sent.</summary>
     public List<Outgoing> Output => _scope.Output;
 
-    /// <summary>Events wait for <see cref="PassFlowsAsync"/>.</summary>
+    /// <summary>Whether events are queued for <see cref="PassFlowsAsync"/>.</summary>
     public bool HasFlowEvents => FlowCount > 0;
 
     public int FlowCount => _scope.Flowing.Count;
 
-    /// <summary>As many as a flow takes at once.</summary>
+    /// <summary>Whether a full batch of events is queued for a flow.</summary>
     public bool HasFlowBatch => _scope.Flowing is [.., var last] && _scope.Flowing.Count >= last.Flow.BatchMax;
 
-    /// <summary>Changes of its stores since the last commit.</summary>
+    /// <summary>The number of store changes since the last commit.</summary>
     public int ChangeCount
     {
         get
@@ -85,7 +85,7 @@ internal sealed class StreamTask
         }
     }
 
-    /// <summary>From <see cref="Begin"/> on its time waits for those who send it events, and are behind. Somebody has to tell <see cref="Senders"/> who is.</summary>
+    /// <summary>From <see cref="Begin"/> on, holds back stream time for lagging senders. The caller must keep <see cref="Senders"/> up to date.</summary>
     public void WaitForSenders()
     {
         foreach (var (topic, source) in _sources)
@@ -113,7 +113,7 @@ internal sealed class StreamTask
         _scope.NewestMs = Math.Max(_scope.NewestMs, _scope.TimeMs);
     }
 
-    /// <exception cref="StreamException">An operator does not take it, and the topology has no dead letters. Nothing of it stays.</exception>
+    /// <exception cref="StreamException">An operator failed, and the topology has no dead-letter topic. The record's effects are undone.</exception>
     public void Process(Arrived record)
     {
         _scope.Begin();
@@ -154,18 +154,18 @@ internal sealed class StreamTask
         _scope.Attempt(record, source.Take);
     }
 
-    /// <summary>What comes of this record cannot be written. It fails by that when it comes again.</summary>
+    /// <summary>Marks a record whose output cannot be produced, so that it fails with this cause when it is reprocessed.</summary>
     public void Refuse(in Arrived record, Exception cause) => _refused = (record, cause);
 
-    /// <summary>Time has passed: until then, if no record came.</summary>
-    /// <exception cref="StreamException">As <see cref="Process"/>, for the result of a window.</exception>
+    /// <summary>Advances stream time without a record.</summary>
+    /// <exception cref="StreamException">As for <see cref="Process"/>, when a window emits its result.</exception>
     public void Move(long timeMs)
     {
         _scope.Begin();
         MoveOn(timeMs);
     }
 
-    /// <summary>Before a commit: events that wait go through their flows, and what comes out is in <see cref="Output"/>.</summary>
+    /// <summary>Runs the queued events through their flows, and adds the results to <see cref="Output"/>. Call before a commit.</summary>
     /// <inheritdoc cref="FlowPassage.PassAsync" path="/exception"/>
     public async Task PassFlowsAsync(IMaterializer materializer)
     {
@@ -179,7 +179,7 @@ internal sealed class StreamTask
 
     private void Fail(in Arrived record, Exception cause) => _scope.Attempt(record, _ => throw cause);
 
-    /// <summary>Looks at the clock only when there is something to find out: it costs as much as many a record.</summary>
+    /// <summary>Reads the clock only if the cached limit is exceeded, because that can cost as much as processing a record.</summary>
     private bool IsAhead(long timeMs)
     {
         if (timeMs > _aheadFromMs)
@@ -204,7 +204,7 @@ internal sealed class StreamTask
         }
     }
 
-    /// <summary>Changes of its stores since the last commit, for their changelogs. To be written before <see cref="Commit"/>.</summary>
+    /// <summary>The changelog records for the store changes since the last commit. Send them before <see cref="Commit"/>.</summary>
     public IEnumerable<(StoreNode Of, Outgoing Change)> TakeChanges()
     {
         foreach (var save in _scope.Savers)
@@ -216,7 +216,7 @@ internal sealed class StreamTask
             .SelectMany(each => each.Value.Changes, (each, change) => (each.Key, new Outgoing(each.Key.Topic, change.Key, change.Value, Math.Max(0, NewestMs), [], Partition)));
     }
 
-    /// <param name="next">Where each store's topic is to be read on from, by who fills it again; null: as before.</param>
+    /// <param name="next">Returns the offset at which a store's restoration would continue; null if it is unchanged.</param>
     public void Commit(Func<StoreNode, Offset?> next)
     {
         _refused = null;
@@ -226,7 +226,7 @@ internal sealed class StreamTask
         }
     }
 
-    /// <summary>All since the last commit has not happened.</summary>
+    /// <summary>Discards all output and changes since the last commit.</summary>
     public void Rollback()
     {
         _scope.Output.Clear();

@@ -5,14 +5,14 @@ using ActorBroker.Streams.State;
 
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>What the operators of one task share: its stores, its time, and what is to be written.</summary>
-/// <remarks>Owner: the <see cref="StreamTask"/>. One thread at a time.</remarks>
-/// <param name="tables">What is committed of its stores.</param>
-/// <param name="globals">Tables that all tasks have together, and others fill.</param>
-/// <param name="wallNow">Milliseconds since 1970, for notes on records that failed.</param>
+/// <summary>The context that a task's operators share: its stores, its stream time and its output.</summary>
+/// <remarks>Owner: the <see cref="StreamTask"/>. Not thread-safe.</remarks>
+/// <param name="tables">Returns the committed state of a store.</param>
+/// <param name="globals">Returns a global table, which all tasks share and none writes.</param>
+/// <param name="wallNow">The wall clock in Unix milliseconds, for dead-letter headers.</param>
 internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<long> wallNow)
 {
-    /// <summary>Of the events that are sent to another part, one in so many says how far this task is. A prime: keys that come in turns do not share it out unevenly.</summary>
+    /// <summary>One in this many repartitioned events carries the task's stream time. It is a prime, so that cyclic keys spread these events evenly over the partitions.</summary>
     private const int SignEvery = 13;
 
     private readonly Dictionary<object, object> _opened = [];
@@ -20,35 +20,35 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     private int _sent;
     private RecordTrace? _trace;
 
-    /// <summary>While time moves: from where, and to which operators it has come, by how long their events are held.</summary>
+    /// <summary>Set while time advances: the previous time, and the hold-back delay of the operators reached so far.</summary>
     private (long FromMs, long HeldMs)? _move;
 
     public List<Outgoing> Output { get; } = [];
 
-    /// <summary>Events that wait for flows, in order.</summary>
+    /// <summary>The events queued for flows, in order.</summary>
     public List<FlowEvent> Flowing { get; } = [];
 
     public Dictionary<StoreNode, StateStore> Stores { get; } = [];
 
-    /// <summary>Called when time has moved, in this order: see <see cref="OperatorClock"/>.</summary>
+    /// <summary>Called in this order when time advances; see <see cref="OperatorClock"/>.</summary>
     public List<(long HeldMs, Action Close)> Clocks { get; } = [];
 
-    /// <summary>Called before a commit: what is only kept in memory goes into the stores.</summary>
+    /// <summary>Called before a commit, to write in-memory state to the stores.</summary>
     public List<Action> Savers { get; } = [];
 
-    /// <summary>Called when the stores are filled, at the beginning and after a commit that did not happen.</summary>
+    /// <summary>Called to rebuild in-memory state from the stores, after restoration and after a rollback.</summary>
     public List<Action> Loaders { get; } = [];
 
-    /// <summary>By which windows close, in milliseconds since 1970: that of the newest event so far, or less where older ones are yet to come (<see cref="SenderTimes"/>).</summary>
+    /// <summary>The stream time that closes windows, in Unix milliseconds: the newest timestamp so far, or less while senders lag (<see cref="SenderTimes"/>).</summary>
     public long TimeMs { get; set; } = long.MinValue;
 
-    /// <summary>Of the newest event so far, in milliseconds since 1970; it moves on by itself where none comes.</summary>
+    /// <summary>The newest timestamp so far, in Unix milliseconds. It advances with the wall clock while the task is idle.</summary>
     public long NewestMs { get; set; } = long.MinValue;
 
-    /// <summary>The task, for those to whom it sends events.</summary>
+    /// <summary>This task's identity as seen by downstream tasks.</summary>
     public Sender Self { get; set; }
 
-    /// <summary>Where the event in hand is.</summary>
+    /// <summary>The operator that is processing the current event.</summary>
     public string Operator
     {
         get;
@@ -59,19 +59,19 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
         }
     } = "";
 
-    /// <summary>Where it has come from. A result that time has brought has its store, and no offset.</summary>
+    /// <summary>The origin of the current event. A result triggered by time has its store's name and no offset.</summary>
     public (TopicPartition Partition, Offset Offset) InHand { get; set; }
 
-    /// <summary>Grows with each record, and each result that time brings.</summary>
+    /// <summary>Increases with each record, and each result triggered by time.</summary>
     public long StepCount { get; private set; }
 
-    /// <summary>All that the task has for that time is sent.</summary>
+    /// <summary>The stream time up to which the task has emitted all its output.</summary>
     public long SentUntilMs => _move?.FromMs ?? TimeMs;
 
-    /// <summary><see cref="TimeMs"/>, unless it moves just now, and has not yet come to operators whose events are held for so long.</summary>
+    /// <summary><see cref="TimeMs"/>, or the previous time if an advance in progress has not yet reached the operators with this delay.</summary>
     public long TimeFor(long heldMs) => _move is { } move && heldMs > move.HeldMs ? move.FromMs : TimeMs;
 
-    /// <summary>Has each operator close what is over by then.</summary>
+    /// <summary>Advances stream time, and lets each operator close the windows that have ended.</summary>
     public void MoveTo(long timeMs)
     {
         var from = TimeMs;
@@ -100,10 +100,10 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
         return store;
     }
 
-    /// <summary>To be read only.</summary>
+    /// <summary>A global table, which must not be modified.</summary>
     public StateStore Global(StoreNode node) => globals(node);
 
-    /// <summary>Makes something once for the task, however many ways lead to it.</summary>
+    /// <summary>Creates an object once per task, however many paths in the topology lead to it.</summary>
     public T Once<T>(object of, Func<T> make)
         where T : class
     {
@@ -118,14 +118,14 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
     public void Write(string topic, byte[]? key, byte[]? value, long timestampMs, IReadOnlyList<RecordHeader> headers) =>
         Output.Add(new Outgoing(topic, key, value, timestampMs, _trace?.PassOn(headers) ?? headers));
 
-    /// <summary>To another part, by way of a topic of the topology's own.</summary>
+    /// <summary>Sends a record to another subtopology through an internal topic.</summary>
     public void Send(string topic, byte[]? key, byte[]? value, long timestampMs, IReadOnlyList<RecordHeader> headers) =>
         Send(new Outgoing(topic, key, value, timestampMs, _trace?.PassOn(headers) ?? headers), SentUntilMs);
 
-    /// <param name="timeMs">How far the task was when it had sent all before this one.</param>
+    /// <param name="timeMs">The stream time up to which the task had emitted all output before this record.</param>
     public void Send(in Outgoing record, long timeMs) => Output.Add(_sent++ % SignEvery == 0 ? record with { Headers = Self.Sign(record.Headers, timeMs) } : record);
 
-    /// <summary>Before a record, or time that passes, and all that either brings about.</summary>
+    /// <summary>Sets a savepoint before a record is processed or time advances.</summary>
     public void Begin()
     {
         StepCount++;
@@ -136,8 +136,8 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
         }
     }
 
-    /// <summary>Has operators take a record. If one does not, nothing of that stays, and the record becomes a dead letter.</summary>
-    /// <exception cref="StreamException">The topology has no dead letters. Nothing has happened since <see cref="Begin"/>: windows that have closed are open again, for who comes next.</exception>
+    /// <summary>Runs operators on a record. If one fails, the record's effects are undone and it becomes a dead letter.</summary>
+    /// <exception cref="StreamException">The topology has no dead-letter topic. Everything since <see cref="Begin"/> is undone, so windows that closed are open again for the next run.</exception>
     public void Attempt(in Arrived record, Action<Arrived> work)
     {
         StepCount++;
@@ -207,11 +207,11 @@ internal sealed class TaskScope(Topology topology, int partition, Func<StoreNode
         Flowing.RemoveRange(flowing, Flowing.Count - flowing);
     }
 
-    /// <summary>Has the operators behind one take a result that time has brought, and no record.</summary>
+    /// <summary>Runs the downstream operators on a result that was triggered by time instead of a record.</summary>
     public void AttemptResult(string store, byte[]? key, byte[]? value, long timestampMs, Action work) =>
         Attempt(new Arrived(new TopicPartition(store, partition), Offset.None, timestampMs, key, value, []), _ => work());
 
-    /// <summary>The headers of an event that does not go on, and those that say why, and where it is from.</summary>
+    /// <summary>The headers of a failed or late event, plus headers with the reason and its origin.</summary>
     public IReadOnlyList<RecordHeader> Explained(IReadOnlyList<RecordHeader> headers, string reason, Exception? cause = null) => DeadLetter.HeadersFor(
         headers,
         $"{Operator}: {reason}",

@@ -2,7 +2,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.Tasks;
 
-/// <summary>The time up to which senders that are not found behind have sent everything. It takes two looks to find that one has died; time must not pass its events meanwhile.</summary>
+/// <summary>The time up to which all senders that are not known to lag have sent everything. Detecting a dead sender takes two checks, and stream time must not pass its events in the meantime.</summary>
 internal sealed class VouchedTime
 {
     private long _atLastLookMs = long.MinValue;
@@ -10,7 +10,7 @@ internal sealed class VouchedTime
 
     public long TimeMs { get; private set; } = long.MinValue;
 
-    /// <summary>They have committed all that was there at the look before; what came of it lies before <paramref name="end"/>.</summary>
+    /// <summary>Applies a check. These senders have committed all input that existed at the previous check, and the resulting output lies before <paramref name="end"/>.</summary>
     public void Look(Offset end, Offset next, long newestMs)
     {
         if (end <= next) (TimeMs, _unread) = (_atLastLookMs, null);

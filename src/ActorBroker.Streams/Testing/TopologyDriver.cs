@@ -7,11 +7,11 @@ using Akka.Streams;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Runs a topology in a test, in milliseconds: no broker, no port, and a clock that the test moves. The operators are those that run live, on records of the same bytes.</summary>
-/// <remarks>One thread at a time. Each call has all its effects before it returns; but events wait before a <c>Via</c> until <see cref="PassFlowsAsync"/>.</remarks>
+/// <summary>Runs a topology in a unit test, without a broker and with a clock that the test advances. It uses the same operators and serialization as production.</summary>
+/// <remarks>Not thread-safe. Each call is synchronous, except that events queue before a <c>Via</c> until <see cref="PassFlowsAsync"/> is called.</remarks>
 public sealed class TopologyDriver
 {
-    /// <summary>As topics have it where nobody says otherwise.</summary>
+    /// <summary>The default of max.message.bytes.</summary>
     private const int RecordBytesMax = ByteSizes.MiB;
 
     private readonly Topology _topology;
@@ -22,8 +22,8 @@ public sealed class TopologyDriver
     private readonly Queue<Arrived> _due = [];
     private readonly Dictionary<string, (StoreNode Node, StateStore Store)> _globals;
 
-    /// <param name="partitions">Of every topic.</param>
-    /// <param name="start">Where the clock begins. Null: 1 January 2000, UTC.</param>
+    /// <param name="partitions">The partition count of every topic.</param>
+    /// <param name="start">The clock's initial time. Default: 1 January 2000, UTC.</param>
     public TopologyDriver(Topology topology, int partitions = 1, DateTimeOffset? start = null)
     {
         ArgumentNullException.ThrowIfNull(topology);
@@ -36,9 +36,9 @@ public sealed class TopologyDriver
     public DateTimeOffset Now { get; private set; }
 
     /// <summary>Writes a record to a topic that the topology reads, and processes it.</summary>
-    /// <param name="timestamp">When it happened; null: now.</param>
-    /// <param name="partition">Null: that of the key.</param>
-    /// <exception cref="StreamException">An operator does not take it, and the topology has no dead letters.</exception>
+    /// <param name="timestamp">The event time. Default: <see cref="Now"/>.</param>
+    /// <param name="partition">Null to partition by key.</param>
+    /// <exception cref="StreamException">An operator failed, and the topology has no dead-letter topic.</exception>
     public void Pipe<TKey, TValue>(string topic, TKey key, TValue value, DateTimeOffset? timestamp = null, int? partition = null)
     {
         var (keyBytes, valueBytes) = (_topology.SerdeOf<TKey>().Write(key), _topology.SerdeOf<TValue>().Write(value));
@@ -56,7 +56,7 @@ public sealed class TopologyDriver
         if (!_topology.Sources.Exists(source => source.Topic == topic))
         {
             throw new ArgumentException(
-                $"Topology {_topology.Name} does not read '{topic}', but {string.Join(", ", _topology.Sources.Select(source => source.Topic).Concat(_globals.Keys))}.", nameof(topic));
+                $"Topology {_topology.Name} does not read '{topic}'. It reads: {string.Join(", ", _topology.Sources.Select(source => source.Topic).Concat(_globals.Keys))}.", nameof(topic));
         }
 
         if (partition is { } number && (uint)number >= (uint)_partitions)
@@ -68,12 +68,12 @@ public sealed class TopologyDriver
         Work();
     }
 
-    /// <summary>Lets time pass in which no record comes.</summary>
+    /// <summary>Advances the clock without any input.</summary>
     public void Advance(TimeSpan by)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
 
-        // Parts are in the order in which they were built: each has the results of those before it when its own time moves.
+        // Subtopologies are in the order of construction, so each one has its upstream results before its own time advances.
         foreach (var part in _runs.GroupBy(run => run.Key.Part, run => run.Value))
         {
             foreach (var run in part)
@@ -88,8 +88,8 @@ public sealed class TopologyDriver
         Now += by;
     }
 
-    /// <summary>Passes the events that wait before each <c>Via</c> through its flow, as a commit does, and processes what comes out.</summary>
-    /// <exception cref="StreamException">A flow or an operator does not take one, and the topology has no dead letters.</exception>
+    /// <summary>Runs the events queued before each <c>Via</c> through its flow, as a commit does, and processes the output.</summary>
+    /// <exception cref="StreamException">A flow or an operator failed, and the topology has no dead-letter topic.</exception>
     public async Task PassFlowsAsync(IMaterializer materializer)
     {
         while (_runs.Values.FirstOrDefault(run => run.Task.HasFlowEvents) is { Task: var task })
@@ -100,12 +100,12 @@ public sealed class TopologyDriver
         }
     }
 
-    /// <summary>What the topology has written to a topic since it was read last, partition by partition.</summary>
+    /// <summary>Returns the events written to a topic since the last call, partition by partition.</summary>
     public IReadOnlyList<Event<TKey, TValue>> Read<TKey, TValue>(string topic)
     {
         if (!_topology.Written.Contains(topic))
         {
-            throw new ArgumentException($"Topology {_topology.Name} does not write '{topic}', but {string.Join(", ", _topology.Written)}.", nameof(topic));
+            throw new ArgumentException($"Topology {_topology.Name} does not write '{topic}'. It writes: {string.Join(", ", _topology.Written)}.", nameof(topic));
         }
 
         var (keys, values) = (_topology.SerdeOf<TKey>(), _topology.SerdeOf<TValue>());
@@ -121,12 +121,12 @@ public sealed class TopologyDriver
     }
 
     /// <summary>Simulates a failover: restores all state from the topics.</summary>
-    /// <exception cref="InvalidOperationException">Events wait for a flow.</exception>
+    /// <exception cref="InvalidOperationException">Events are still queued for a flow.</exception>
     public void Restart()
     {
         if (_runs.Values.Any(run => run.Task.HasFlowEvents))
         {
-            throw new InvalidOperationException($"Events wait before a Via: call {nameof(PassFlowsAsync)} first.");
+            throw new InvalidOperationException($"Events are queued before a Via: call {nameof(PassFlowsAsync)} first.");
         }
 
         _runs.Clear();

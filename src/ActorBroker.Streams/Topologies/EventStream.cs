@@ -52,7 +52,7 @@ public sealed class EventStream<TKey, TValue>
     /// <summary>Splits the stream into matching and other events.</summary>
     public (EventStream<TKey, TValue> Yes, EventStream<TKey, TValue> No) Split(Func<Event<TKey, TValue>, bool> predicate) => (Where(predicate), Where(e => !predicate(e)));
 
-    /// <summary>The events of both, as they come.</summary>
+    /// <summary>Merges the events of two streams, in order of arrival.</summary>
     public EventStream<TKey, TValue> Merge(EventStream<TKey, TValue> other)
     {
         ArgumentNullException.ThrowIfNull(other);
@@ -66,7 +66,7 @@ public sealed class EventStream<TKey, TValue>
     }
 
     /// <summary>Changes the key, and repartitions through an internal topic. A null key goes to any partition.</summary>
-    /// <param name="name">Of that topic, TOPOLOGY-NAME-repartition: one that stays when the topology grows. Null: its number.</param>
+    /// <param name="name">Names the topic TOPOLOGY-NAME-repartition. The default is a number, which can change when the topology grows.</param>
     public EventStream<T, TValue> KeyBy<T>(Func<Event<TKey, TValue>, T> key, string? name = null)
     {
         var topic = $"{Topology.Name}-{name ?? $"key-{Topology.Sources.Count}"}-repartition";
@@ -80,10 +80,10 @@ public sealed class EventStream<TKey, TValue>
         return Behind<T, TValue>(topic, serde);
     }
 
-    /// <summary>Passes the events through a flow of Akka.Streams, and sends what comes out to the partition of its key, as <see cref="KeyBy{T}"/> does.</summary>
-    /// <param name="name">Of the topic behind it, TOPOLOGY-NAME-repartition.</param>
-    /// <param name="flow">Begins anew for each batch of a partition's events, and must end when its input does. If it fails, they go through it again one by one.</param>
-    /// <param name="batchMax">Events in a batch. A slow flow gets fewer, so that it is through with them well within <see cref="StreamOptions.TransactionTimeout"/>.</param>
+    /// <summary>Passes the events through an Akka.Streams flow, and repartitions the output by key, as <see cref="KeyBy{T}"/> does.</summary>
+    /// <param name="name">Names the output topic, TOPOLOGY-NAME-repartition.</param>
+    /// <param name="flow">Materialized for each batch of a partition's events, and must complete when its input does. If it fails, the events are retried one at a time.</param>
+    /// <param name="batchMax">The maximum batch size. A slow flow gets smaller batches, so that it finishes well within <see cref="StreamOptions.TransactionTimeout"/>.</param>
     public EventStream<TOutKey, TOut> Via<TOutKey, TOut, TMat>(string name, Flow<Event<TKey, TValue>, Event<TOutKey, TOut>, TMat> flow, int batchMax = 500)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -102,7 +102,9 @@ public sealed class EventStream<TKey, TValue>
         _next.Add(scope => (in Event<TKey, TValue> e) =>
         {
             scope.Operator = what;
-            scope.Flowing.Add(new FlowEvent(passage, new Arrived(scope.InHand.Partition, scope.InHand.Offset, e.TimestampMs, Key.Write(e.Key), value.Write(e.Value), e.Headers), scope.SentUntilMs));
+            var (partition, offset) = scope.InHand;
+            var record = new Arrived(partition, offset, e.TimestampMs, Key.Write(e.Key), value.Write(e.Value), e.Headers);
+            scope.Flowing.Add(new FlowEvent(passage, record, scope.SentUntilMs));
         });
         return Behind<TOutKey, TOut>(topic, outKey);
     }
@@ -118,12 +120,12 @@ public sealed class EventStream<TKey, TValue>
         });
 
     /// <summary>Left join with the table's value for the event's key, at the event's time.</summary>
-    /// <param name="join">Gets <c>default</c> where the table has nothing.</param>
+    /// <param name="join">Receives <c>default</c> if the table has no value for the key.</param>
     public EventStream<TKey, TOut> LeftJoin<TTable, TOut>(EventTable<TKey, TTable> table, Func<TValue, TTable?, TOut> join) =>
         With<TTable, TOut>(table, "left join", (next, e, found) => next(e.With(join(e.Value, found is null ? default : table.Value.Read(found)))));
 
     /// <summary>Inner join with a global table's current value for any key.</summary>
-    /// <param name="key">To be looked up.</param>
+    /// <param name="key">Selects the key to look up.</param>
     public EventStream<TKey, TOut> Join<TTableKey, TTable, TOut>(GlobalTable<TTableKey, TTable> table, Func<Event<TKey, TValue>, TTableKey> key, Func<TValue, TTable, TOut> join) =>
         With<TTableKey, TTable, TOut>(table, key, (next, e, found) =>
         {
@@ -134,12 +136,12 @@ public sealed class EventStream<TKey, TValue>
         });
 
     /// <summary>Left join with a global table's current value for any key.</summary>
-    /// <param name="key">To be looked up.</param>
-    /// <param name="join">Gets <c>default</c> where the table has nothing.</param>
+    /// <param name="key">Selects the key to look up.</param>
+    /// <param name="join">Receives <c>default</c> if the table has no value for the key.</param>
     public EventStream<TKey, TOut> LeftJoin<TTableKey, TTable, TOut>(GlobalTable<TTableKey, TTable> table, Func<Event<TKey, TValue>, TTableKey> key, Func<TValue, TTable?, TOut> join) =>
         With<TTableKey, TTable, TOut>(table, key, (next, e, found) => next(e.With(join(e.Value, found is null ? default : table.Value.Read(found)))));
 
-    /// <summary>How many events each key has had.</summary>
+    /// <summary>Counts each key's events.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState})"/>
     public EventTable<TKey, long> Count(string name) => Aggregate(name, static (count, _) => count + 1, static _ => 1L, isCount: true);
 
@@ -148,8 +150,8 @@ public sealed class EventStream<TKey, TValue>
     public EventTable<TKey, TValue> Reduce(string name, Func<TValue, TValue, TValue> reduce) => Aggregate(name, reduce, static value => value);
 
     /// <summary>Aggregates each key's events, in order.</summary>
-    /// <param name="name">Of the store, which keeps its content when the topology changes.</param>
-    /// <param name="seed">Of a key that comes for the first time.</param>
+    /// <param name="name">The store's name, by which it keeps its state when the topology changes.</param>
+    /// <param name="seed">The initial state of each key.</param>
     /// <param name="add">A null result deletes the key.</param>
     public EventTable<TKey, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add) =>
         Aggregate(name, add, Topology.SerdeOf<TState>().First(seed, add));
@@ -161,18 +163,18 @@ public sealed class EventStream<TKey, TValue>
     public SessionStream<TKey, TValue> Window(SessionWindow window) => new(this, window);
 
     /// <summary>Inner join of two streams: every pair with the same key within the window.</summary>
-    /// <param name="name">Of the stores, NAME-left and NAME-right, where events wait for each other. What comes after its time goes to the topic TOPOLOGY-NAME-late.</param>
+    /// <param name="name">Names the stores that buffer the events, NAME-left and NAME-right. Late events go to the topic TOPOLOGY-NAME-late.</param>
     public EventStream<TKey, TOut> Join<TOther, TOut>(string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue, TOther, TOut> join) =>
         Join<TOther, TOut>(name, other, window, (one, another) => join(one!, another!), false, false);
 
     /// <summary>Left join of two streams. Unmatched events of this stream are emitted when their window closes.</summary>
-    /// <param name="join">Gets <c>default</c> where there is no other.</param>
+    /// <param name="join">Receives <c>default</c> if the other stream has no match.</param>
     /// <inheritdoc cref="Join{TOther, TOut}(string, EventStream{TKey, TOther}, JoinWindow, Func{TValue, TOther, TOut})"/>
     public EventStream<TKey, TOut> LeftJoin<TOther, TOut>(string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue, TOther?, TOut> join) =>
         Join<TOther, TOut>(name, other, window, (one, another) => join(one!, another), true, false);
 
     /// <summary>Outer join of two streams. Unmatched events are emitted when their window closes.</summary>
-    /// <param name="join">Gets <c>default</c> where there is none.</param>
+    /// <param name="join">Receives <c>default</c> for the side that has no match.</param>
     /// <inheritdoc cref="Join{TOther, TOut}(string, EventStream{TKey, TOther}, JoinWindow, Func{TValue, TOther, TOut})"/>
     public EventStream<TKey, TOut> OuterJoin<TOther, TOut>(string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue?, TOther?, TOut> join) =>
         Join(name, other, window, join, true, true);
@@ -190,11 +192,11 @@ public sealed class EventStream<TKey, TValue>
         return Topology;
     }
 
-    /// <summary>What takes the stream's events in one task.</summary>
+    /// <summary>The step that processes this stream's events in one task.</summary>
     internal Step<TKey, TValue> Open(TaskScope scope) => scope.Once(this, () => Steps.ToAll([.. _next.Select(next => next(scope))]));
 
-    /// <summary>Adds an operator that takes events for some time, and those that come later to a topic of their own.</summary>
-    /// <param name="open">Makes what takes an event, with the bytes of its key, and says whether it did.</param>
+    /// <summary>Adds a windowed operator, and routes the events that are too late for it to a separate topic.</summary>
+    /// <param name="open">Creates the step that receives each event with its serialized key, and returns whether it was accepted.</param>
     internal void AddWithLate(string name, Func<TaskScope, TimedStep<TKey, TValue>> open)
     {
         var (late, value) = ($"{Topology.Name}-{name}-late", Topology.SerdeOf<TValue>());
@@ -209,13 +211,13 @@ public sealed class EventStream<TKey, TValue>
                 var key = KeyOf(e);
                 if (!take(key, e))
                 {
-                    scope.Write(late, key, value.Write(e.Value), e.TimestampMs, scope.Explained(e.Headers, "it has come after its window and grace period"));
+                    scope.Write(late, key, value.Write(e.Value), e.TimestampMs, scope.Explained(e.Headers, "it arrived after its window and grace period"));
                 }
             };
         });
     }
 
-    /// <summary>Makes another value of each event, with a store and the bytes of its key.</summary>
+    /// <summary>Maps each event's value with access to a store and the serialized key.</summary>
     internal EventStream<TKey, T> Remembering<T>(string name, string form, Func<StateStore, byte[], TValue, T> select)
     {
         var (store, made) = (Topology.AddStore(name, Part, "remember", form), new EventStream<TKey, T>(Topology, Part, Key, Lineage));
@@ -227,7 +229,7 @@ public sealed class EventStream<TKey, TValue>
         return made;
     }
 
-    /// <summary>The events that this part sends to a topic of the topology's own.</summary>
+    /// <summary>The stream of a new subtopology that reads a repartition topic written by this one.</summary>
     private EventStream<TOutKey, TOut> Behind<TOutKey, TOut>(string topic, Serde<TOutKey> key)
     {
         var keyed = new EventStream<TOutKey, TOut>(Topology, new Part(), key, Lineage.Of(topic, Lineage.HeldMs));
@@ -235,7 +237,7 @@ public sealed class EventStream<TKey, TValue>
         return keyed;
     }
 
-    private byte[] KeyOf(in Event<TKey, TValue> e) => Key.Write(e.Key) ?? throw new InvalidOperationException("the event has no key: KeyBy gives it one, and Where leaves it out");
+    private byte[] KeyOf(in Event<TKey, TValue> e) => Key.Write(e.Key) ?? throw new InvalidOperationException("the event has no key: set one with KeyBy, or filter the event out with Where");
 
     internal void RequireSame(Topology topology)
     {
@@ -348,9 +350,9 @@ public sealed class EventStream<TKey, TValue>
     }
 }
 
-/// <summary>Takes an event while it is time for it.</summary>
-/// <returns>False: it has come too late.</returns>
+/// <summary>Processes an event in a windowed operator.</summary>
+/// <returns>False if the event is too late.</returns>
 internal delegate bool TimedStep<TKey, TValue>(byte[] key, in Event<TKey, TValue> e);
 
-/// <summary>Takes an event together with something that was found for it.</summary>
+/// <summary>Processes an event together with the result of a lookup.</summary>
 internal delegate void EventStep<TKey, TOut, TValue, in TFound>(Step<TKey, TOut> next, Event<TKey, TValue> e, TFound found);

@@ -21,13 +21,13 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         changes.Topology.Partitioner.Note(store.Topic, changes.Key.SuffixBytes);
     }
 
-    /// <summary>Takes a new value of a key, which may have lost it.</summary>
-    /// <param name="value">Null: the key is deleted.</param>
-    /// <param name="e">With the same value, or <c>default</c>.</param>
+    /// <summary>Updates or deletes a key.</summary>
+    /// <param name="value">Null to delete the key.</param>
+    /// <param name="e">The event with the deserialized value, or with <c>default</c>.</param>
     internal delegate void Change(byte[] key, byte[]? value, in Event<TKey, TValue> e);
 
-    /// <summary>Is told of a change.</summary>
-    /// <param name="before">Null: the key is new.</param>
+    /// <summary>Observes a change to the table.</summary>
+    /// <param name="before">The previous value; null if the key is new.</param>
     /// <inheritdoc cref="Change" path="/param"/>
     private delegate void Follow(byte[] key, byte[]? before, byte[]? value, in Event<TKey, TValue> e);
 
@@ -39,10 +39,10 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
 
     internal Serde<TValue> Value { get; }
 
-    /// <summary>Each change as an event with the new value. A key that was deleted has a null; where the type has none, nothing comes.</summary>
+    /// <summary>Emits each change as an event with the new value. A deletion has a null value, and is skipped if the type is not nullable.</summary>
     public EventStream<TKey, TValue> ToStream() => Changes;
 
-    /// <summary>Writes each change to a topic, which has the table's content when it is compacted. A key that was deleted has a record without a value.</summary>
+    /// <summary>Writes each change to a topic, and a tombstone for each deletion. A compacted topic then holds the table's content.</summary>
     public Topology To(string topic)
     {
         var topology = Changes.Topology;
@@ -56,39 +56,39 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     }
 
     /// <summary>Inner join of two tables, updated when either changes.</summary>
-    /// <param name="name">Of its store.</param>
-    /// <param name="join">A null result leaves the key out.</param>
+    /// <param name="name">The name of the result's store.</param>
+    /// <param name="join">A null result omits the key.</param>
     public EventTable<TKey, TOut> Join<TOther, TOut>(string name, EventTable<TKey, TOther> other, Func<TValue, TOther, TOut> join) =>
         Join<TOther, TOut>(name, other, (one, another) => join(one!, another!), static (isHere, isThere) => isHere && isThere);
 
     /// <summary>Left join of two tables, updated when either changes.</summary>
-    /// <param name="name">Of its store.</param>
-    /// <param name="join">Gets <c>default</c> where the other has nothing. A null result leaves the key out.</param>
+    /// <param name="name">The name of the result's store.</param>
+    /// <param name="join">Receives <c>default</c> if the other table lacks the key. A null result omits the key.</param>
     public EventTable<TKey, TOut> LeftJoin<TOther, TOut>(string name, EventTable<TKey, TOther> other, Func<TValue, TOther?, TOut> join) =>
         Join<TOther, TOut>(name, other, (one, another) => join(one!, another), static (isHere, _) => isHere);
 
     /// <summary>Outer join of two tables, updated when either changes.</summary>
-    /// <param name="name">Of its store.</param>
-    /// <param name="join">Gets <c>default</c> where one has nothing. A null result leaves the key out.</param>
+    /// <param name="name">The name of the result's store.</param>
+    /// <param name="join">Receives <c>default</c> for a table that lacks the key. A null result omits the key.</param>
     public EventTable<TKey, TOut> OuterJoin<TOther, TOut>(string name, EventTable<TKey, TOther> other, Func<TValue?, TOther?, TOut> join) =>
         Join(name, other, join, static (isHere, isThere) => isHere || isThere);
 
     /// <summary>Foreign-key join of two tables, updated when either changes.</summary>
-    /// <param name="name">Of its store, and of the topics by which the two find each other.</param>
-    /// <param name="key">Of the other table; null: the value has none.</param>
-    /// <param name="join">A null result leaves the key out.</param>
+    /// <param name="name">Names the result's store and the join's internal topics.</param>
+    /// <param name="key">Extracts the foreign key, or null if the value has none.</param>
+    /// <param name="join">A null result omits the key.</param>
     public EventTable<TKey, TOut> Join<TOtherKey, TOther, TOut>(string name, EventTable<TOtherKey, TOther> other, Func<TValue, TOtherKey?> key, Func<TValue, TOther, TOut> join) =>
         Join<TOtherKey, TOther, TOut>(name, other, key, (one, another) => join(one, another!), isLeft: false);
 
-    /// <summary>As <see cref="Join{TOtherKey, TOther, TOut}(string, EventTable{TOtherKey, TOther}, Func{TValue, TOtherKey}, Func{TValue, TOther, TOut})"/>, and has all keys of this table.</summary>
-    /// <param name="join">Gets <c>default</c> where the other has nothing. A null result leaves the key out.</param>
+    /// <summary>Left foreign-key join of two tables, which keeps all keys of this table.</summary>
+    /// <param name="join">Receives <c>default</c> if the other table lacks the foreign key. A null result omits the key.</param>
     /// <inheritdoc cref="Join{TOtherKey, TOther, TOut}(string, EventTable{TOtherKey, TOther}, Func{TValue, TOtherKey}, Func{TValue, TOther, TOut})" path="/param"/>
     public EventTable<TKey, TOut> LeftJoin<TOtherKey, TOther, TOut>(string name, EventTable<TOtherKey, TOther> other, Func<TValue, TOtherKey?> key, Func<TValue, TOther?, TOut> join) =>
         Join(name, other, key, join, isLeft: true);
 
     /// <summary>Regroups the table's values by another key, through an internal topic.</summary>
-    /// <param name="group">Of a key and its value, the same each time; null: they are in none.</param>
-    /// <param name="name">Of that topic, TOPOLOGY-NAME-repartition: one that stays when the topology grows. Null: its number.</param>
+    /// <param name="group">Selects the group of a key and value, or null for none. Must be deterministic.</param>
+    /// <param name="name">Names the topic TOPOLOGY-NAME-repartition. The default is a number, which can change when the topology grows.</param>
     public GroupedTable<TGroup, TValue> GroupBy<TGroup>(Func<TKey, TValue, TGroup?> group, string? name = null)
     {
         var topology = Changes.Topology;
@@ -119,13 +119,13 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     }
 
     /// <summary>Deletes keys that have not changed for at least this long, in event time.</summary>
-    /// <exception cref="InvalidOperationException">The table is a topic: it has what that has.</exception>
+    /// <exception cref="InvalidOperationException">The table mirrors a source topic, or already expires its keys.</exception>
     public EventTable<TKey, TValue> Expire(TimeSpan after)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(after, TimeSpan.FromMilliseconds(1));
         if (_isExpiring)
         {
-            throw new InvalidOperationException($"Keys of table '{Store.Name}' expire already.");
+            throw new InvalidOperationException($"Expire was already called for table '{Store.Name}'.");
         }
 
         if (Store.IsSource)
@@ -159,7 +159,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
             }
             catch (JsonException)
             {
-                // With quotes, perhaps.
+                // Retry with the text in quotes.
             }
         }
 
@@ -182,7 +182,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         to.WriteEndObject();
     }
 
-    /// <summary>What keeps a new value in one task, and tells it to all that follow the table.</summary>
+    /// <summary>The function that stores a new value in one task, and notifies the table's observers.</summary>
     internal Change Open(TaskScope scope) => scope.Once(this, () =>
     {
         var (state, next, followers) = (scope.Store(Store), Changes.Open(scope), _followers.ConvertAll(follower => follower(scope)));
@@ -202,7 +202,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         });
     });
 
-    /// <summary>What takes the records of the topic that the table is made of.</summary>
+    /// <summary>The handler for the records of the table's source topic.</summary>
     internal Action<Arrived> OpenSource(TaskScope scope)
     {
         var keep = Open(scope);
@@ -213,7 +213,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
                 throw new InvalidOperationException("the record has no key, and a table needs one");
             }
 
-            // Read before it is kept: who joins it must be able to read it.
+            // Deserialize before storing, so that a join never finds an unreadable value.
             var (key, value) = (Changes.Key.Read(record.Key), record.Value is null ? default! : Value.Read(record.Value));
             keep(record.Key, record.Value, new Event<TKey, TValue>(key, value, record.TimestampMs) { Headers = record.Headers });
         };
@@ -287,8 +287,11 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
             {
                 scope.Operator = name;
                 var (one, another) = (here.Get(key), there.Get(key));
-                var result = isIn(one is not null, another is not null) ? join(one is null ? default : Value.Read(one), another is null ? default : other.Value.Read(another)) : default;
-                var bytes = isIn(one is not null, another is not null) ? joined.Value.Write(result!) : null;
+                var isIncluded = isIn(one is not null, another is not null);
+                var result = isIncluded
+                    ? join(one is null ? default : Value.Read(one), another is null ? default : other.Value.Read(another))
+                    : default;
+                var bytes = isIncluded ? joined.Value.Write(result!) : null;
                 if (bytes is not null || results.Get(key) is not null)
                 {
                     keep(key, bytes, e.With(result!));

@@ -6,20 +6,19 @@ using ActorBroker.Streams.Windows;
 
 namespace ActorBroker.Streams.Topologies;
 
-/// <summary>Brings to each value of a table what another table has of a key that is in the value. That key is in another partition: the value asks there, by way of a topic, and gets an answer by way of another, now and with
-/// each change.</summary>
-/// <remarks>As KIP-213 does it. An answer says the hash of the value that has asked, and counts as long as the key still has that one.</remarks>
-/// <param name="wanted">The other table's key, of a value's bytes. Null: it wants none.</param>
-/// <param name="found">Takes what has been found for a key: the other table's value, or null.</param>
+/// <summary>A foreign-key join. The foreign key may be in another partition, so each value subscribes to it through one topic, and receives the other table's value through a second topic: at once, and on each change.</summary>
+/// <remarks>Follows KIP-213. A response carries the hash of the subscribing value, and is discarded if that value has changed since.</remarks>
+/// <param name="wanted">Extracts the serialized foreign key from a serialized value; null if it has none.</param>
+/// <param name="found">Receives the other table's value for a key, or null.</param>
 internal sealed class ForeignKeyJoin(string name, string asks, string answers, Func<byte[], byte[]?> wanted, ForeignKeyJoin.Found found)
 {
     private const int HashBytes = 16;
 
-    /// <summary>Takes the other table's value for a key, or null, as an event of that time.</summary>
+    /// <summary>Receives the other table's value for a key, or null, with the record that supplies the timestamp and headers.</summary>
     internal delegate void Found(TaskScope scope, byte[] key, byte[]? other, in Arrived answer);
 
-    /// <summary>A value of the table has changed.</summary>
-    /// <param name="changed">With the time and headers of the change.</param>
+    /// <summary>On the left side: updates the subscription after a value has changed.</summary>
+    /// <param name="changed">Supplies the timestamp and headers of the change.</param>
     public void Changed(TaskScope scope, byte[] key, byte[]? before, byte[]? value, in Arrived changed)
     {
         scope.Operator = name;
@@ -39,8 +38,8 @@ internal sealed class ForeignKeyJoin(string name, string asks, string answers, F
         }
     }
 
-    /// <summary>Where the other table is: takes what values ask for, and remembers them.</summary>
-    /// <param name="asking">Other key, then key → hash of the value.</param>
+    /// <summary>On the right side: the handler that stores subscriptions and responds to them.</summary>
+    /// <param name="asking">The subscriptions: (foreign key, key) → hash of the value.</param>
     public Action<Arrived> OpenAsks(TaskScope scope, StateStore others, StateStore asking) => ask =>
     {
         scope.Operator = name;
@@ -57,7 +56,7 @@ internal sealed class ForeignKeyJoin(string name, string asks, string answers, F
         }
     };
 
-    /// <summary>Where the other table is: a value of it has changed.</summary>
+    /// <summary>On the right side: notifies the subscribers of a changed value.</summary>
     public void OtherChanged(TaskScope scope, StateStore asking, byte[]? value, in Arrived changed)
     {
         scope.Operator = name;
@@ -68,7 +67,7 @@ internal sealed class ForeignKeyJoin(string name, string asks, string answers, F
         }
     }
 
-    /// <summary>Where the table is: takes the answers that it still wants.</summary>
+    /// <summary>On the left side: the handler for responses, which discards stale ones.</summary>
     public Action<Arrived> OpenAnswers(TaskScope scope, StateStore values) => answer =>
     {
         scope.Operator = name;
@@ -82,7 +81,7 @@ internal sealed class ForeignKeyJoin(string name, string asks, string answers, F
     private void Answer(TaskScope scope, byte[] key, byte[] hash, byte[]? other, in Arrived cause) =>
         scope.Send(answers, key, Message(other is not null, hash, other ?? []), cause.TimestampMs, cause.Headers);
 
-    /// <summary>Whether there is something, one byte; a hash; and the rest.</summary>
+    /// <summary>Encodes a message: a presence flag of one byte, the hash, and the payload.</summary>
     private static byte[] Message(bool isThere, byte[] hash, byte[] rest)
     {
         var bytes = new byte[1 + HashBytes + rest.Length];

@@ -3,7 +3,7 @@ using ActorBroker.Streams.State;
 
 namespace ActorBroker.Streams;
 
-/// <summary>The values that a table has now, by another key. One that changes, or is deleted, is taken out of its group again.</summary>
+/// <summary>A table's current values, grouped by another key. When a value changes or is deleted, the old value is subtracted from its group.</summary>
 public sealed class GroupedTable<TKey, TValue>
 {
     private readonly EventStream<TKey, GroupChange> _changes;
@@ -11,14 +11,14 @@ public sealed class GroupedTable<TKey, TValue>
 
     internal GroupedTable(EventStream<TKey, GroupChange> changes, Serde<TValue> value) => (_changes, _value) = (changes, value);
 
-    /// <summary>How many values each group has; 0 where all have left.</summary>
+    /// <summary>Counts each group's values. A group that becomes empty has the count 0.</summary>
     /// <inheritdoc cref="Aggregate"/>
     public EventTable<TKey, long> Count(string name) => Aggregate(name, 0L, static (count, _) => count + 1, static (count, _) => count - 1);
 
-    /// <summary>Collects the values of each group. One that changes within its group gives one new result.</summary>
-    /// <param name="name">Of the store, which keeps its content when the topology changes; NAME-members has what it was made of.</param>
-    /// <param name="seed">Of a group that is new.</param>
-    /// <param name="subtract">Takes back what <paramref name="add"/> has done.</param>
+    /// <summary>Aggregates each group's values. A change within a group emits a single update.</summary>
+    /// <param name="name">The store's name, by which it keeps its state when the topology changes. The store NAME-members holds the aggregated values.</param>
+    /// <param name="seed">The initial state of each group.</param>
+    /// <param name="subtract">The inverse of <paramref name="add"/>.</param>
     public EventTable<TKey, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add, Func<TState, TValue, TState> subtract) =>
         _changes.Remembering($"{name}-members", $"one {_value.Form} for each member", Exchange).Where(e => e.Value is not (null, null)).Aggregate(name, seed, (state, change) =>
         {
@@ -26,7 +26,7 @@ public sealed class GroupedTable<TKey, TValue>
             return change.Comes is null ? rest : add(rest, _value.Read(change.Comes));
         });
 
-    /// <summary>What leaves is what was added here, not what the table had: that may have become a dead letter.</summary>
+    /// <summary>Subtracts the value that was actually added, not the table's previous value, which may have become a dead letter.</summary>
     private static (byte[]? Leaves, byte[]? Comes) Exchange(StateStore members, byte[] group, GroupChange change)
     {
         byte[] member = [.. group, .. change.Key, 0, 0, 0, 0];
@@ -37,5 +37,5 @@ public sealed class GroupedTable<TKey, TValue>
     }
 }
 
-/// <summary>A key of the table has this value in a group now; null: it has left. On its way there it is JSON.</summary>
+/// <summary>A table key's new value in a group; null if it has left the group. Serialized as JSON in the repartition topic.</summary>
 internal sealed record GroupChange(byte[] Key, byte[]? Value);

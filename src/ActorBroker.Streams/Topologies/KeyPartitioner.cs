@@ -4,13 +4,13 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Streams.Topologies;
 
-/// <summary>As the client's, except that all windows of a key go to the partition of the key.</summary>
+/// <summary>The client's default partitioner, except that all windows of a key go to that key's partition.</summary>
 internal sealed class KeyPartitioner : IPartitioner
 {
     private readonly DefaultPartitioner _default = new();
     private readonly ConcurrentDictionary<string, int> _suffixBytes = new(StringComparer.Ordinal);
 
-    /// <param name="suffixBytes">At the end of keys in that topic, which do not count.</param>
+    /// <param name="suffixBytes">The number of trailing key bytes to ignore in that topic.</param>
     public void Note(string topic, int suffixBytes) => _suffixBytes[topic] = suffixBytes;
 
     public int Choose(string topic, NullableBytes key, int partitionCount) => !key.IsNull && _suffixBytes.TryGetValue(topic, out var suffix) && suffix > 0

@@ -2,7 +2,7 @@ using ActorBroker.Streams.Windows;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Events that are collected by key and session.</summary>
+/// <summary>Events grouped by key and session.</summary>
 /// <remarks>A session emits once, when it closes; <see cref="Windowed{TKey}.End"/> is its last event's time. With
 /// <see cref="Emit.OnUpdate"/>, each event emits a result that replaces the key's earlier results within that span. See
 /// <see cref="WindowedStream{TKey, TValue}"/> for late events.</remarks>
@@ -17,7 +17,7 @@ public sealed class SessionStream<TKey, TValue>
         (_events, _window) = (events, window);
     }
 
-    /// <summary>How many events each session has.</summary>
+    /// <summary>Counts each session's events.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Func{TState, TState, TState}, Emit)"/>
     public EventStream<Windowed<TKey>, long> Count(string name, Emit emit = Emit.OnClose) =>
         Aggregate(name, static (count, _) => count + 1, static (one, other) => one + other, static _ => 1L, emit, isCount: true);
@@ -26,10 +26,10 @@ public sealed class SessionStream<TKey, TValue>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Func{TState, TState, TState}, Emit)"/>
     public EventStream<Windowed<TKey>, TValue> Reduce(string name, Func<TValue, TValue, TValue> reduce, Emit emit = Emit.OnClose) => Aggregate(name, reduce, reduce, static value => value, emit);
 
-    /// <summary>Collects the events of each session, one after the other.</summary>
-    /// <param name="name">Of the store, which keeps its content when the topology changes.</param>
-    /// <param name="seed">Of a session that begins.</param>
-    /// <param name="merge">Makes one result of two, the older one first: an event has come late, and closed the gap between two sessions.</param>
+    /// <summary>Aggregates each session's events, in order of arrival.</summary>
+    /// <param name="name">The store's name, by which it keeps its state when the topology changes.</param>
+    /// <param name="seed">The initial state of each session.</param>
+    /// <param name="merge">Merges the states of two sessions, the earlier one first, when an out-of-order event closes the gap between them.</param>
     public EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add, Func<TState, TState, TState> merge, Emit emit = Emit.OnClose) =>
         Aggregate(name, add, merge, _events.Topology.SerdeOf<TState>().First(seed, add), emit);
 

@@ -3,9 +3,8 @@ using ActorBroker.Streams.Windows;
 
 namespace ActorBroker.Streams;
 
-/// <summary>Events that are collected by key and window of time, by the time when they happened.</summary>
-/// <remarks>The time of a partition is that of its newest event; where no event comes for a while, it moves on with the clock, so that the last window closes as well. An event that comes after its window
-/// has closed goes to the topic TOPOLOGY-STORE-late, with its key, value and time.</remarks>
+/// <summary>Events grouped by key and event-time window.</summary>
+/// <remarks>A partition's stream time is its newest timestamp. While the partition is idle, it advances with the wall clock, so that the last window closes too. An event that arrives after its window has closed goes to the topic TOPOLOGY-STORE-late, with its key, value and timestamp.</remarks>
 public sealed class WindowedStream<TKey, TValue>
 {
     private readonly EventStream<TKey, TValue> _events;
@@ -17,7 +16,7 @@ public sealed class WindowedStream<TKey, TValue>
         (_events, _window) = (events, window);
     }
 
-    /// <summary>How many events each key has in each window.</summary>
+    /// <summary>Counts the events of each key and window.</summary>
     /// <inheritdoc cref="Aggregate{TState}(string, TState, Func{TState, TValue, TState}, Emit)"/>
     public EventStream<Windowed<TKey>, long> Count(string name, Emit emit = Emit.OnUpdate) => Aggregate(name, static (count, _) => count + 1, static _ => 1L, emit, isCount: true);
 
@@ -26,9 +25,9 @@ public sealed class WindowedStream<TKey, TValue>
     public EventStream<Windowed<TKey>, TValue> Reduce(string name, Func<TValue, TValue, TValue> reduce, Emit emit = Emit.OnUpdate) =>
         Aggregate(name, reduce, static value => value, emit);
 
-    /// <summary>Collects the events of each key and window, one after the other.</summary>
-    /// <param name="name">Of the store, which keeps its content when the topology changes.</param>
-    /// <param name="seed">Of a window that begins.</param>
+    /// <summary>Aggregates the events of each key and window.</summary>
+    /// <param name="name">The store's name, by which it keeps its state when the topology changes.</param>
+    /// <param name="seed">The initial state of each window.</param>
     public EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add, Emit emit = Emit.OnUpdate) =>
         Aggregate(name, add, _events.Topology.SerdeOf<TState>().First(seed, add), emit);
 

@@ -4,11 +4,11 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Windows;
 
-/// <summary>Finds the keys of a table, in one task, that have not changed for long.</summary>
-/// <remarks>In the store: a time and a key → nothing, and a key → that time. It is written again only when a good part of the time to live has passed, and not with each change.</remarks>
+/// <summary>Expires the keys of a table in one task that have not changed within the time to live.</summary>
+/// <remarks>Store layout: (time, key) → empty, and key → time. Times are rounded to a fraction of the time to live, so most changes need no write.</remarks>
 internal sealed class ExpiryMachine
 {
-    /// <summary>A key lives at most so much of its time to live longer.</summary>
+    /// <summary>The number of rounding steps per time to live. A key expires at most one step late.</summary>
     private const int StepsEach = 16;
 
     private const byte ByTime = 0;
@@ -20,10 +20,10 @@ internal sealed class ExpiryMachine
     private readonly long _stepMs;
     private readonly long _afterMs;
 
-    /// <summary>No key changed last before.</summary>
+    /// <summary>A lower bound for the stored times.</summary>
     private long _oldestMs = long.MaxValue;
 
-    /// <param name="expire">Deletes a key; with the time of that.</param>
+    /// <param name="expire">Deletes a key, with the given timestamp.</param>
     public ExpiryMachine(OperatorClock clock, StateStore store, TimeSpan after, Action<byte[], long> expire)
     {
         (_clock, _scope) = (clock, clock.Scope);
@@ -33,7 +33,7 @@ internal sealed class ExpiryMachine
         StoredTime.Keep(_scope, store, FindOldest);
     }
 
-    /// <param name="isThere">False: it was deleted.</param>
+    /// <param name="isThere">False if the key was deleted.</param>
     public void Changed(byte[] key, bool isThere)
     {
         byte[] byKey = [ByKey, .. key];

@@ -4,8 +4,8 @@ using static ActorBroker.Streams.Windows.WindowBytes;
 
 namespace ActorBroker.Streams.Windows;
 
-/// <summary>One side of a join of two streams in one task: keeps its events for as long as one of the other side may come that is near enough.</summary>
-/// <remarks>An event that has found one is marked.</remarks>
+/// <summary>One side of a stream-stream join in one task. It buffers each event while a match can still arrive on the other side.</summary>
+/// <remarks>An event's mark means that it has been matched.</remarks>
 internal sealed class JoinMachine<TKey, TValue, TOther, TOut>
 {
     private readonly TaskScope _scope;
@@ -19,7 +19,7 @@ internal sealed class JoinMachine<TKey, TValue, TOther, TOut>
     private readonly Step<TKey, TOut> _next;
     private readonly PriorityQueue<byte[], long> _times = new();
 
-    /// <param name="tellsUnmatched">An event that has found none goes on alone, when its time is over.</param>
+    /// <param name="tellsUnmatched">Whether an unmatched event is emitted when its window closes.</param>
     public JoinMachine(
         OperatorClock clock, StateStore store, JoinWindow window, Serde<TKey> key, Serde<TValue> value, Func<TValue, TOther?, TOut> join, bool tellsUnmatched, Step<TKey, TOut> next)
     {
@@ -29,7 +29,7 @@ internal sealed class JoinMachine<TKey, TValue, TOther, TOut>
         StoredTime.Keep(_scope, store, Load);
     }
 
-    /// <returns>False: it is too late.</returns>
+    /// <returns>False if the event is too late.</returns>
     public bool Take(byte[] key, in Event<TKey, TValue> e, JoinMachine<TKey, TOther, TValue, TOut> others)
     {
         if (IsOver(e.TimestampMs))
@@ -48,7 +48,7 @@ internal sealed class JoinMachine<TKey, TValue, TOther, TOut>
         return true;
     }
 
-    /// <summary>Those that are near enough, in the order of time. They have found one by it.</summary>
+    /// <summary>Returns the events within the join window, in time order, and marks them as matched.</summary>
     private List<(TValue Value, long TimeMs)> Find(byte[] key, long timeMs)
     {
         var found = new List<(TValue, long)>();

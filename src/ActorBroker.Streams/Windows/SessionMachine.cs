@@ -6,7 +6,7 @@ using static ActorBroker.Streams.Windows.WindowBytes;
 namespace ActorBroker.Streams.Windows;
 
 /// <summary>The open sessions of one operator in one task.</summary>
-/// <remarks>In the store: key and start → time of the last event, and the result.</remarks>
+/// <remarks>Store layout: (key, start) → the last event's timestamp, then the aggregate.</remarks>
 internal sealed class SessionMachine<TKey, TValue, TState>
 {
     private readonly TaskScope _scope;
@@ -18,7 +18,7 @@ internal sealed class SessionMachine<TKey, TValue, TState>
     private readonly Func<TState, TState, TState> _merge;
     private readonly Step<Windowed<TKey>, TState> _next;
 
-    /// <summary>By the time of their last event. Of a session that has grown meanwhile, or is gone, there are old entries.</summary>
+    /// <summary>The sessions by their last event's timestamp. May have stale entries for sessions that have since grown or been merged.</summary>
     private readonly PriorityQueue<byte[], long> _ends = new();
 
     public SessionMachine(
@@ -38,7 +38,7 @@ internal sealed class SessionMachine<TKey, TValue, TState>
 
     public required Emit Emit { get; init; }
 
-    /// <returns>False: its session is closed.</returns>
+    /// <returns>False if the event's session has closed.</returns>
     public bool Take(byte[] key, in Event<TKey, TValue> e)
     {
         var time = e.TimestampMs;

@@ -4,9 +4,8 @@ using static ActorBroker.Streams.Windows.WindowBytes;
 
 namespace ActorBroker.Streams.Windows;
 
-/// <summary>The windows of one operator in one task that each end with an event.</summary>
-/// <remarks>An event whose window has told its result, or never will, is marked. Results are made anew from the events of a window: to keep them would be to write
-/// as many as a window has events, with each event.</remarks>
+/// <summary>The sliding windows of one operator in one task. Each window ends at an event.</summary>
+/// <remarks>An event is marked if its window has emitted its result, or never will. Results are recomputed from a window's events: storing them would cost each event one write for every window that contains it.</remarks>
 internal sealed class SlidingMachine<TKey, TValue, TState>
 {
     private readonly TaskScope _scope;
@@ -19,10 +18,10 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
     private readonly Collecting<TValue, TState> _collecting;
     private readonly Step<Windowed<TKey>, TState> _next;
 
-    /// <summary>Events that still count.</summary>
+    /// <summary>The events that can still be part of a window.</summary>
     private readonly PriorityQueue<byte[], long> _times = new();
 
-    /// <summary>Those whose windows have not told their results; for <see cref="Emit.OnClose"/>.</summary>
+    /// <summary>The events whose windows have not emitted their results yet; only for <see cref="Emit.OnClose"/>.</summary>
     private readonly PriorityQueue<byte[], long> _open = new();
 
     public SlidingMachine(
@@ -41,7 +40,7 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
         StoredTime.Keep(_scope, store, Load);
     }
 
-    /// <returns>False: its own window is closed, and no open one has it.</returns>
+    /// <returns>False if the event's own window has closed and no open window contains it.</returns>
     public bool Take(byte[] key, in Event<TKey, TValue> e)
     {
         var isLate = IsClosed(e.TimestampMs);
@@ -53,7 +52,7 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
         Keep(_events.Add(key, e.TimestampMs, e.Value, isLate), e.TimestampMs, isLate);
         if (_emit == Emit.OnUpdate)
         {
-            // Its own window, and those of events that happened soon after it, and have come before.
+            // Update its own window, and those of later events that arrived before it.
             foreach (var end in _events.Range(key, e.TimestampMs, e.TimestampMs + _window.SizeMs).Select(entry => Split(entry.Key).TimeMs).Distinct())
             {
                 if (!IsClosed(end))
@@ -73,7 +72,7 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
             _open.Dequeue();
             if (_store.Get(at) is not { } kept || _events.IsMarked(kept))
             {
-                continue;    // it has failed, and another one may have come in its place
+                continue;    // the event failed and was undone, and another may have reused its store key
             }
 
             _events.Mark(at, kept);
@@ -105,10 +104,10 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
         return result;
     }
 
-    /// <summary>The window that ends at that time takes no more.</summary>
+    /// <summary>Whether the window that ends at this time has closed.</summary>
     private bool IsClosed(long endMs) => endMs + _window.GraceMs < _clock.TimeMs;
 
-    /// <summary>No window that is open, or will be, has an event of that time.</summary>
+    /// <summary>Whether no open or future window can contain an event of this time.</summary>
     private bool IsOver(long timeMs) => IsClosed(timeMs + _window.SizeMs);
 
     private void Load()

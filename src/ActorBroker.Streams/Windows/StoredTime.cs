@@ -4,17 +4,17 @@ using ActorBroker.Streams.Tasks;
 
 namespace ActorBroker.Streams.Windows;
 
-/// <summary>Keeps the time of a task in a store, under the empty key: what has closed stays closed, whoever goes on. And that of its newest event, from which time goes on where none comes.</summary>
+/// <summary>Stores a task's stream time under the empty key, so that closed windows stay closed after a failover. It also stores the newest timestamp, from which time advances while the task is idle.</summary>
 internal static class StoredTime
 {
     private static readonly byte[] Key = [];
 
-    /// <param name="load">Finds out again what a machine knows of its store, when that was filled or taken back.</param>
+    /// <param name="load">Rebuilds the operator's in-memory state after its store was restored or rolled back.</param>
     public static void Keep(TaskScope scope, StateStore store, Action load)
     {
         scope.Savers.Add(() =>
         {
-            if (store.Changes.Count > 0)    // time alone moves all the time
+            if (store.Changes.Count > 0)    // time advances constantly, which alone is not worth a write
             {
                 store.Put(Key, WindowBytes.ValueOf(scope.TimeMs, WindowBytes.ValueOf(scope.NewestMs, [])));
             }
@@ -24,7 +24,7 @@ internal static class StoredTime
             if (store.Get(Key) is { } time)
             {
                 scope.TimeMs = Math.Max(scope.TimeMs, BinaryPrimitives.ReadInt64BigEndian(time));
-                scope.NewestMs = Math.Max(scope.NewestMs, BinaryPrimitives.ReadInt64BigEndian(time.AsSpan(time.Length - sizeof(long))));    // older ones have one number for both
+                scope.NewestMs = Math.Max(scope.NewestMs, BinaryPrimitives.ReadInt64BigEndian(time.AsSpan(time.Length - sizeof(long))));    // older records have one number for both
             }
 
             load();

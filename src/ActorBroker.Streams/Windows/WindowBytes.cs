@@ -5,7 +5,7 @@ namespace ActorBroker.Streams.Windows;
 /// <summary>Keys and values of stores that are ordered by time.</summary>
 internal static class WindowBytes
 {
-    /// <summary>A time, eight bytes, then a key: in the order of time.</summary>
+    /// <summary>An eight-byte time, then a key. Sorts by time.</summary>
     public static byte[] TimeThenKey(long timeMs, ReadOnlySpan<byte> key)
     {
         var bytes = new byte[sizeof(long) + key.Length];
@@ -14,7 +14,7 @@ internal static class WindowBytes
         return bytes;
     }
 
-    /// <summary>A key's length, the key, a time, and a number for what has the same: all of a key together, in the order of time.</summary>
+    /// <summary>A key's length, the key, a time, and a sequence number for duplicates. Sorts by key, then by time.</summary>
     public static byte[] KeyThenTime(ReadOnlySpan<byte> key, long timeMs, int number = 0)
     {
         var bytes = new byte[sizeof(int) + key.Length + sizeof(long) + sizeof(int)];
@@ -32,10 +32,10 @@ internal static class WindowBytes
         return (at[sizeof(int)..end], ReadTime(at.AsSpan(end)));
     }
 
-    /// <summary>Another one has the same key and time, see <see cref="KeyThenTime"/>.</summary>
+    /// <summary>Whether an earlier entry has the same key and time; see <see cref="KeyThenTime"/>.</summary>
     public static bool IsRepeated(byte[] at) => BinaryPrimitives.ReadInt32BigEndian(at.AsSpan(at.Length - sizeof(int))) > 0;
 
-    /// <summary>A key's length, the key, and another one: all that belongs to a key together.</summary>
+    /// <summary>A key's length, the key, and a second key. Entries with the same first key are adjacent.</summary>
     public static byte[] KeyThenKey(ReadOnlySpan<byte> key, ReadOnlySpan<byte> other)
     {
         var bytes = new byte[sizeof(int) + key.Length + other.Length];
@@ -45,7 +45,7 @@ internal static class WindowBytes
         return bytes;
     }
 
-    /// <summary>The first one that does not begin as these bytes do, of which one at least is not 255.</summary>
+    /// <summary>The smallest key after all keys with this prefix. The prefix must have a byte other than 255.</summary>
     public static byte[] After(ReadOnlySpan<byte> beginning)
     {
         var after = beginning[..(beginning.LastIndexOfAnyExcept(byte.MaxValue) + 1)].ToArray();
@@ -55,7 +55,7 @@ internal static class WindowBytes
 
     public static long ReadTime(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadInt64BigEndian(bytes) ^ long.MinValue;
 
-    /// <summary>A time, and a value behind it.</summary>
+    /// <summary>A time followed by a value.</summary>
     public static byte[] ValueOf(long timeMs, byte[] rest)
     {
         var bytes = new byte[sizeof(long) + rest.Length];
@@ -64,6 +64,6 @@ internal static class WindowBytes
         return bytes;
     }
 
-    /// <summary>Negative ones come first.</summary>
+    /// <summary>Flips the sign bit, so that negative times sort first.</summary>
     private static void WriteTime(Span<byte> to, long timeMs) => BinaryPrimitives.WriteInt64BigEndian(to, timeMs ^ long.MinValue);
 }

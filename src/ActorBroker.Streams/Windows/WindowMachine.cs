@@ -6,7 +6,7 @@ using static ActorBroker.Streams.Windows.WindowBytes;
 namespace ActorBroker.Streams.Windows;
 
 /// <summary>The open windows of one operator in one task.</summary>
-/// <remarks>In the store: start and key of a window → time of its last event, and its result. So the oldest windows come first.</remarks>
+/// <remarks>Store layout: (window start, key) → the last event's timestamp, then the aggregate. The oldest windows therefore sort first.</remarks>
 internal sealed class WindowMachine<TKey, TValue, TState>
 {
     private readonly TaskScope _scope;
@@ -18,7 +18,7 @@ internal sealed class WindowMachine<TKey, TValue, TState>
     private readonly Collecting<TValue, TState> _collecting;
     private readonly Step<Windowed<TKey>, TState> _next;
 
-    /// <summary>No window that is open began before.</summary>
+    /// <summary>A lower bound for the starts of the open windows.</summary>
     private long _oldestMs = long.MaxValue;
 
     public WindowMachine(OperatorClock clock, StateStore store, TimeWindow window, Emit emit, Serde<TKey> key, Collecting<TValue, TState> collecting, Step<Windowed<TKey>, TState> next)
@@ -29,7 +29,7 @@ internal sealed class WindowMachine<TKey, TValue, TState>
         StoredTime.Keep(_scope, store, FindOldest);
     }
 
-    /// <returns>False: all windows that it would be in are closed.</returns>
+    /// <returns>False if all of the event's windows have closed.</returns>
     public bool Take(byte[] key, in Event<TKey, TValue> e)
     {
         var isTaken = false;

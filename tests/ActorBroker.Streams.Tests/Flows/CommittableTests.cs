@@ -7,7 +7,7 @@ using static ActorBroker.Streams.Tests.Support.StreamNode;
 
 namespace ActorBroker.Streams.Tests.Flows;
 
-/// <summary>Records that are processed before their positions are committed.</summary>
+/// <summary>Committable sources: records are processed before their offsets are committed.</summary>
 public sealed class CommittableTests(StreamNode node) : IClassFixture<StreamNode>
 {
     [Fact]

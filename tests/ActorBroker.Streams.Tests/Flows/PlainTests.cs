@@ -5,7 +5,7 @@ using static ActorBroker.Streams.Tests.Support.StreamNode;
 
 namespace ActorBroker.Streams.Tests.Flows;
 
-/// <summary>Records without their positions.</summary>
+/// <summary>The plain source and the producer sink.</summary>
 public sealed class PlainTests(StreamNode node) : IClassFixture<StreamNode>
 {
     [Fact]

@@ -8,7 +8,7 @@ using static ActorBroker.Streams.Tests.Support.StreamNode;
 
 namespace ActorBroker.Streams.Tests.Peers;
 
-/// <summary>The port of Kafka Streams for .NET, which stands on Confluent.Kafka: its word count, with exactly-once.</summary>
+/// <summary>Runs an exactly-once word count with Streamiz, the .NET port of Kafka Streams on Confluent.Kafka.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class StreamizTests(StreamNode node) : IClassFixture<StreamNode>
 {

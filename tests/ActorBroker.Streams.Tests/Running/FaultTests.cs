@@ -8,7 +8,7 @@ using static ActorBroker.Streams.Tests.Support.StreamNode;
 
 namespace ActorBroker.Streams.Tests.Running;
 
-/// <summary>What goes wrong at each step of a commit: results, state and positions agree all the same.</summary>
+/// <summary>Injects faults at each step of a commit. Output, state and committed offsets must stay consistent.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : IClassFixture<StreamNode>
 {
@@ -59,7 +59,7 @@ public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : ICla
         await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync(pairs)).Length >= 10 * Rounds);
         await stop.CancelAsync();
         await Outcome(running);
-        output.WriteLine($"{felt} faults were felt");
+        output.WriteLine($"{felt} faults were triggered");
         Assert.All((await node.ReadAsync<string, long>(counts)).GroupBy(count => count.Key), word => Assert.Equal(Enumerable.Range(1, Rounds).Select(count => (long)count), word.Select(count => count.Value)));
         Assert.All((await node.ReadAsync<Windowed<string>, long>(windows, topology)).GroupBy(count => count.Key), window => Assert.Equal(Enumerable.Range(1, 10).Select(count => (long)count), window.Select(count => count.Value)));
         Assert.Equal(Enumerable.Range(0, Rounds).SelectMany(round => Enumerable.Range(0, 10).Select(i => $"k{round}: v{i}+p")).Order(), (await node.ReadAsync<string, string>(pairs)).Select(pair => $"{pair.Key}: {pair.Value}").Order());

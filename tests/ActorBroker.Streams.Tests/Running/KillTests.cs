@@ -8,7 +8,7 @@ using static ActorBroker.Streams.Tests.Support.StreamNode;
 
 namespace ActorBroker.Streams.Tests.Running;
 
-/// <summary>A member is a process of its own, with its state on disk. The broker holds it at a step of its commit, where it is killed; the next one has the same folder.</summary>
+/// <summary>Each member is a separate process with its state on disk. It is killed while the broker stalls a step of its commit, and its successor reuses the state folder.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class KillTests(StreamNode node) : IClassFixture<StreamNode>, IDisposable
 {

@@ -6,7 +6,7 @@ using static ActorBroker.Streams.Tests.Support.StreamNode;
 
 namespace ActorBroker.Streams.Tests.Running;
 
-/// <summary>Tables are asked while their topology runs.</summary>
+/// <summary>Interactive queries on a running topology.</summary>
 public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
 {
     private static readonly HttpClient Http = new();

@@ -39,7 +39,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         Assert.All(counts.GroupBy(count => count.Key), word => Assert.Equal([1L, 2L], word.Select(count => count.Value)));
     }
 
-    /// <summary>Each partition's backlog is read at its own speed, and one may be through before another has begun.</summary>
+    /// <summary>Each partition's backlog is read at a different speed, and one may finish before another has started.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -56,7 +56,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         }
 
         var value = new string('x', 100);
-        for (var run = 1; run <= 2; run++)    // the second time, all of them come back after an hour
+        for (var run = 1; run <= 2; run++)    // in the second run, all partitions resume an hour later
         {
             var hour = DateTimeOffset.UnixEpoch + TimeSpan.FromHours(run);
             await using (var producer = node.Client.CreateProducer<string, string>())
@@ -76,7 +76,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         Assert.All(await node.ReadAsync<Windowed<string>, long>(to, topology), window => Assert.Equal(10 * Partitions, window.Value));
     }
 
-    /// <summary>The first partition ends an hour before the others, and tells its last result when they are long through.</summary>
+    /// <summary>The first partition ends an hour before the others, and emits its last result long after they have finished.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
     public async Task No_result_of_a_backlog_is_late_for_the_next_window()
@@ -116,7 +116,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         await Outcome(running);
     }
 
-    /// <summary>And reads only what has changed since.</summary>
+    /// <summary>Only the changelog records written in the meantime are restored.</summary>
     [Fact]
     public async Task State_on_disk_is_gone_on_with()
     {
@@ -130,7 +130,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             {
                 await node.FillAsync(from, 100);
                 using var stop = new CancellationTokenSource();
-                var running = topology.RunAsync(node.System, new StreamOptions { StateFolder = run == 2 ? null : path }, stop.Token);    // the second one is somebody else
+                var running = topology.RunAsync(node.System, new StreamOptions { StateFolder = run == 2 ? null : path }, stop.Token);    // the second run acts as another instance
                 await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync<string, long>(to)).Length == 100 * run);
                 await stop.CancelAsync();
                 await Outcome(running);
@@ -144,7 +144,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         }
     }
 
-    /// <summary>Each count once and in order: nothing was lost, doubled, or remembered that was not committed.</summary>
+    /// <summary>Each count must appear once and in order: nothing is lost or duplicated, and no uncommitted state survives.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
     public async Task Counts_are_right_whoever_comes_and_goes()
@@ -250,7 +250,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         static string Header(ConsumeResult<string, string> letter, string key) => Encoding.UTF8.GetString(letter.Headers.Single(header => header.Key == key).Value!);
     }
 
-    /// <summary>Keys are elsewhere from then on.</summary>
+    /// <summary>Adding partitions moves keys to other partitions.</summary>
     [Fact]
     public async Task A_topic_that_gets_more_partitions_ends_what_remembers_something_of_it()
     {
@@ -303,7 +303,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         }
     }
 
-    /// <summary>Whoever has mended the operator goes on where it failed.</summary>
+    /// <summary>After the operator is fixed, the next run resumes at the failed record.</summary>
     [Fact]
     public async Task A_record_that_fails_ends_the_run_and_the_next_one_begins_with_it()
     {
@@ -370,7 +370,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         Assert.Equal(100, (await node.ReadAsync<string, long>(to)).Length);
     }
 
-    /// <summary>Somebody else's transaction is open in one of them, and hides what comes behind it.</summary>
+    /// <summary>Another producer's open transaction blocks one of the inputs.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
     public async Task A_join_does_not_wait_for_ever_for_what_may_come()

@@ -11,11 +11,11 @@ using static ActorBroker.Streams.Tests.Support.StreamNode;
 
 namespace ActorBroker.Streams.Tests.Running;
 
-/// <summary>A process dies, and another one goes on.</summary>
+/// <summary>Failover from one instance to another.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class TakeoverTests(StreamNode node) : IClassFixture<StreamNode>
 {
-    /// <summary>What the dead one has not committed would hold up its partitions, and all who read its results, for five minutes.</summary>
+    /// <summary>Unless it is aborted, the open transaction blocks its partitions and the consumers of its output for five minutes.</summary>
     [Fact]
     public async Task Nobody_waits_for_the_transaction_of_a_process_that_has_died()
     {
@@ -60,7 +60,7 @@ public sealed class TakeoverTests(StreamNode node) : IClassFixture<StreamNode>
         var running = topology.RunAsync(node.System, ct: stop.Token);
         await Eventually.TrueAsync(async () => (await node.ReadAsync<string, long>(to)).Length >= 5);
 
-        release.Set();    // it goes on into its store, and no further
+        release.Set();    // the operator returns and updates its store, but produces nothing
         await Eventually.TrueAsync(() => Xunit.Record.Exception(() => StateFolder.Open(folder, TimeProvider.System).Dispose()) is null);
         await stop.CancelAsync();
         await Outcome(running);

@@ -8,7 +8,7 @@ using static ActorBroker.Streams.Tests.Support.StreamNode;
 
 namespace ActorBroker.Streams.Tests.Running;
 
-/// <summary>Flows of Akka.Streams between the operators of a topology.</summary>
+/// <summary>Akka.Streams flows between the operators of a topology.</summary>
 public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
 {
     [Fact]
@@ -36,7 +36,7 @@ public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
         var topology = new Topology($"via-{from}").ExactlyOnce();
         topology.Stream<string, string>(from).Via("asked", Flow.Create<Event<string, string>>().SelectAsync(8, async e =>
         {
-            await node.Client.Admin.DescribeTopicsAsync([from]);    // as a call to some service
+            await node.Client.Admin.DescribeTopicsAsync([from]);    // stands in for a call to an external service
             return e.Value == bad ? throw new FormatException("no answer") : e with { Key = "all" };
         }), batchMax: 25).Aggregate("sum", 0, (sum, value) => sum + int.Parse(value)).To(to);
         await node.FillAsync(from, 100);

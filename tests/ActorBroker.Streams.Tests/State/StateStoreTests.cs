@@ -11,7 +11,7 @@ public sealed class StateStoreTests : IDisposable
 
     public void Dispose() => Directory.Delete(_path, recursive: true);
 
-    /// <summary>Against a plain dictionary, in memory and on disk, with room in the cache for no key, for some and for all.</summary>
+    /// <summary>In memory and on disk, with a cache that holds no keys, some keys or all keys.</summary>
     [Theory]
     [InlineData(false, 0)]
     [InlineData(true, 0)]

@@ -6,7 +6,7 @@ using Akka.Streams;
 
 namespace ActorBroker.Streams.Tests.Support;
 
-/// <summary>A broker node, and an application whose streams reach it.</summary>
+/// <summary>A broker node, and an actor system whose client is connected to it.</summary>
 public sealed class StreamNode : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -37,7 +37,7 @@ public sealed class StreamNode : IAsyncLifetime
         await _node!.DisposeAsync();
     }
 
-    /// <summary>Another application.</summary>
+    /// <summary>Creates the actor system of another application.</summary>
     public ActorSystem NewSystem(string clientId = "app") => NewSystem(Bootstrap, clientId);
 
     public static ActorSystem NewSystem(string bootstrap, string clientId) => ActorSystem.Create("app", $$"""
@@ -57,7 +57,7 @@ public sealed class StreamNode : IAsyncLifetime
         return name;
     }
 
-    /// <summary>Writes "0", "1" and so on, each of them into the partition that it names.</summary>
+    /// <summary>Produces "0", "1" and so on, each to the partition that the function selects.</summary>
     public async Task FillAsync(string topic, int count, Func<int, int>? partition = null)
     {
         await using var producer = Client.CreateProducer<string, string>();
@@ -65,7 +65,7 @@ public sealed class StreamNode : IAsyncLifetime
             producer.SendAsync(new(topic, $"{i}", $"{i}") { Partition = partition?.Invoke(i) ?? 0 }))));
     }
 
-    /// <summary>What a group has committed in a topic, all partitions together.</summary>
+    /// <summary>The sum of a group's committed offsets over all partitions of a topic.</summary>
     public async Task<long> CommittedAsync(string group, string topic) =>
         (await Outcome(Client.Admin.GroupOffsetsAsync(group))).Where(each => each.Key.Topic == topic).Sum(each => each.Value.Offset.Value);
 
@@ -73,7 +73,7 @@ public sealed class StreamNode : IAsyncLifetime
     public async Task<string[]> ReadAsync(string topic) => [.. (await ReadAsync<string, string>(topic)).Select(record => record.Value)];
 
     /// <summary>All records that are in a topic now.</summary>
-    /// <param name="topology">Says how the types are written; null: as usual.</param>
+    /// <param name="topology">Supplies the key deserializer; null for the default.</param>
     public async Task<ConsumeResult<TKey, TValue>[]> ReadAsync<TKey, TValue>(string topic, Topology? topology = null)
     {
         var partitions = (await Outcome(Client.Admin.DescribeTopicsAsync([topic])))[0].Partitions.Select(partition => new TopicPartition(topic, partition.Number)).ToArray();

@@ -1,6 +1,6 @@
 namespace ActorBroker.Streams.Tests.Topologies;
 
-/// <summary>Windows behind operators that tell their results when time has gone on.</summary>
+/// <summary>Windows downstream of operators that hold back their results until time advances.</summary>
 public sealed class ChainTests
 {
     private const int Events = 60;
@@ -23,8 +23,8 @@ public sealed class ChainTests
         }
     }
 
-    /// <summary>Each event has a key of its own, and so one result of the first operator.</summary>
-    /// <param name="steps">In which 200 s pass in the end.</param>
+    /// <summary>Each event has a distinct key, so the first operator emits one result for it.</summary>
+    /// <param name="steps">The number of steps in which the final 200 s pass.</param>
     [Theory]
     [MemberData(nameof(All))]
     public void No_result_is_late_for_the_next_window(string first, bool changesKey, int steps)

@@ -34,7 +34,7 @@ public sealed class DeadLetterTests
         Assert.StartsWith("numbers: ", Encoding.UTF8.GetString(letters[1].Headers[0].Value!), StringComparison.Ordinal);
     }
 
-    /// <summary>The count has happened when the division fails.</summary>
+    /// <summary>The count is updated before the division fails.</summary>
     private static Topology Divisions(Topology topology)
     {
         var numbers = topology.Stream<string, int>("numbers");

@@ -1,6 +1,6 @@
 namespace ActorBroker.Streams.Tests.Topologies;
 
-/// <summary>The same awkward events for each operator that remembers: all of one time, one without a value, one without a key, and a restart behind each.</summary>
+/// <summary>The same edge cases for each stateful operator: equal timestamps, a null value, a null key, and a restart after each event.</summary>
 public sealed class EdgeTests
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);

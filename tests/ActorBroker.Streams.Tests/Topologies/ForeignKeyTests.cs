@@ -1,6 +1,6 @@
 namespace ActorBroker.Streams.Tests.Topologies;
 
-/// <summary>Tables that are joined by a key that is in the values of one.</summary>
+/// <summary>Foreign-key joins of tables.</summary>
 public sealed class ForeignKeyTests
 {
     private sealed record Order(string? Customer, int Total);
@@ -49,7 +49,7 @@ public sealed class ForeignKeyTests
         Assert.Equal("bob < eve", Assert.Single(driver.Read<string, string>("chains")).Value);
     }
 
-    /// <summary>Whatever changes in whatever order, with restarts in between: in the end the table has what a plain calculation has.</summary>
+    /// <summary>After random changes and restarts, the table must match a direct computation.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -104,6 +104,6 @@ public sealed class ForeignKeyTests
         return new TopologyDriver(topology, partitions: 3);
     }
 
-    /// <summary>Each partition in its order.</summary>
+    /// <summary>Sorted by key; the changes of each key keep their order.</summary>
     private static (int Key, Bill? Bill)[] Read(TopologyDriver driver) => [.. driver.Read<int, Bill?>("billed").Select(bill => (bill.Key, bill.Value)).OrderBy(bill => bill.Key)];
 }

@@ -35,7 +35,7 @@ public sealed class JoinTests
         Assert.Equal("p2", Assert.Single(driver.Read<string, string>("payments-all-late")).Value);
     }
 
-    /// <summary>Any order within the grace period gives what a plain calculation gives.</summary>
+    /// <summary>Any arrival order within the grace period must give the same result.</summary>
     [Fact]
     public void All_pairs_are_found_that_a_plain_calculation_finds()
     {

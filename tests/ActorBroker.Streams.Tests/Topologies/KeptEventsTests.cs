@@ -1,6 +1,6 @@
 namespace ActorBroker.Streams.Tests.Topologies;
 
-/// <summary>What is in changelogs is read by later versions.</summary>
+/// <summary>Later versions must be able to read existing changelogs.</summary>
 public sealed class KeptEventsTests
 {
     [Fact]

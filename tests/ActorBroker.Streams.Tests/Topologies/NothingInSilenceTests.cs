@@ -1,6 +1,6 @@
 namespace ActorBroker.Streams.Tests.Topologies;
 
-/// <summary>Types and records that would give wrong results either work, or are refused with what to do.</summary>
+/// <summary>Types and records that could silently give wrong results either work, or are rejected with a remedy.</summary>
 public sealed class NothingInSilenceTests
 {
     [Fact]

@@ -1,6 +1,6 @@
 namespace ActorBroker.Streams.Tests.Topologies;
 
-/// <summary>What becomes of events, of their order, times, keys and headers.</summary>
+/// <summary>The effect of operators on events and on their order, timestamps, keys and headers.</summary>
 public sealed class OperatorTests
 {
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
@@ -97,7 +97,7 @@ public sealed class OperatorTests
         Assert.Equal([(("k", false), (1, 1)), (("k", true), (2, 1)), (("k", false), (4, 2))], driver.Read<(string, bool), (int, int)>("means").Select(mean => (mean.Key, mean.Value)));
     }
 
-    /// <summary>Who adds to the list that he gets does not add to that of another key.</summary>
+    /// <summary>An aggregator that mutates its state must not affect other keys.</summary>
     [Fact]
     public void Each_key_begins_with_a_seed_of_its_own()
     {
@@ -189,7 +189,7 @@ public sealed class OperatorTests
         Assert.Contains("topology other", Assert.Throws<ArgumentException>(() => stream.Merge(new Topology("other").Stream<string, string>("in"))).Message, StringComparison.Ordinal);
 
         var driver = new TopologyDriver(topology);
-        Assert.Contains("does not read 'out', but in", Assert.Throws<ArgumentException>(() => driver.Pipe("out", "k", "v")).Message, StringComparison.Ordinal);
+        Assert.Contains("does not read 'out'. It reads: in", Assert.Throws<ArgumentException>(() => driver.Pipe("out", "k", "v")).Message, StringComparison.Ordinal);
         Assert.Contains("does not write 'in'", Assert.Throws<ArgumentException>(() => driver.Read<string, string>("in")).Message, StringComparison.Ordinal);
     }
 }

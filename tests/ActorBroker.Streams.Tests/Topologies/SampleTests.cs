@@ -2,7 +2,7 @@ using ActorBroker.Samples.Streams;
 
 namespace ActorBroker.Streams.Tests.Topologies;
 
-/// <summary>The samples that people copy, tried as they would try their own.</summary>
+/// <summary>Tests the sample topologies as users would test their own.</summary>
 public sealed class SampleTests
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);

@@ -50,7 +50,7 @@ public sealed class SessionTests
         Assert.Equal([(0, 0, 1L), (50, 50, 1L), (0, 50, 3L)], driver.Read<Windowed<string>, long>("sessions").Select(e => (e.Key.Start.Second, e.Key.End.Second, e.Value)));
     }
 
-    /// <summary>Any order within the grace period gives what a plain calculation gives.</summary>
+    /// <summary>Any arrival order within the grace period must give the same result.</summary>
     [Fact]
     public void Sessions_are_those_that_a_plain_calculation_finds()
     {

@@ -51,7 +51,7 @@ public sealed class SlidingTests
         Assert.Equal(Start.AddSeconds(59), Assert.Single(driver.Read<string, int>("counts-near-late")).Timestamp);
     }
 
-    /// <summary>Any order within the grace period gives what a plain calculation gives, with restarts in between.</summary>
+    /// <summary>Any arrival order within the grace period must give the same result, even across restarts.</summary>
     [Fact]
     public void Windows_count_what_a_plain_calculation_counts()
     {

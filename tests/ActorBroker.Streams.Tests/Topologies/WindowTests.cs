@@ -61,7 +61,7 @@ public sealed class WindowTests
         Assert.Equal(3, Assert.Single(driver.Read<string, int>("shop-sales-per-minute-late")).Value);
     }
 
-    /// <summary>Whoever has mended the operator behind it goes on there.</summary>
+    /// <summary>Once the downstream operator is fixed, the window emits its result.</summary>
     [Fact]
     public void A_window_whose_result_nobody_takes_stays_open()
     {
@@ -89,7 +89,7 @@ public sealed class WindowTests
         Assert.Equal([(0, 3)], Sums(driver));
     }
 
-    /// <summary>Any order within the grace period gives what a plain calculation gives.</summary>
+    /// <summary>Any arrival order within the grace period must give the same result.</summary>
     [Theory]
     [InlineData(60, 60)]
     [InlineData(60, 20)]
