@@ -1,6 +1,6 @@
 namespace ActorBroker.Kafka;
 
-/// <summary>The APIs of the protocol by number. Not all of them are served, see <see cref="ApiVersions"/>.</summary>
+/// <summary>The API keys of the Kafka protocol. <see cref="ApiVersions"/> lists those that a node serves.</summary>
 public enum ApiKey : short
 {
     Produce = 0,

@@ -3,11 +3,10 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Kafka;
 
-/// <summary>Which versions of which API exist here, and what headers they have.</summary>
+/// <summary>The supported versions of each API, and their header versions.</summary>
 public static class ApiVersions
 {
-    /// <summary>The requests of clients that a node serves, and announces. Minima are an interface: clients draw conclusions from them
-    /// (librdkafka up to 2.11 stops compressing when Produce does not begin at 0, and has no groups when FindCoordinator does not).</summary>
+    /// <summary>The client APIs that a node serves and advertises. Do not raise the minimum versions, because clients detect features by them: librdkafka up to 2.11 disables compression unless Produce starts at 0, and consumer groups unless FindCoordinator does.</summary>
     public static readonly FrozenDictionary<ApiKey, (short Min, short Max)> Served = new Dictionary<ApiKey, (short, short)>
     {
         [ApiKey.Produce] = (0, 12),
@@ -73,7 +72,7 @@ public static class ApiVersions
         [ApiKey.DeleteShareGroupOffsets] = (0, 0),
     }.ToFrozenDictionary();
 
-    /// <summary>Versions whose bodies can be read and written; null for an API that is not known.</summary>
+    /// <summary>The versions that can be encoded and decoded; null for an unknown API.</summary>
     public static (short Min, short Max)? Known(ApiKey key) => MessageTable.Versions(key) is { } versions ? (versions.Min, versions.Max) : null;
 
     /// <summary>True for versions with compact types and tagged fields (KIP-482).</summary>
@@ -81,7 +80,7 @@ public static class ApiVersions
 
     public static short RequestHeaderVersion(ApiKey key, short version) => IsFlexible(key, version) ? (short)2 : (short)1;
 
-    /// <summary>ApiVersions answers with header version 0 for ever: its client cannot know yet what the server speaks (KIP-511).</summary>
+    /// <summary>ApiVersions responses always use header version 0, because the client does not yet know the broker's versions (KIP-511).</summary>
     public static short ResponseHeaderVersion(ApiKey key, short version) =>
         key != ApiKey.ApiVersions && IsFlexible(key, version) ? (short)1 : (short)0;
 }

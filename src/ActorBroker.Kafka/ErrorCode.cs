@@ -1,6 +1,6 @@
 namespace ActorBroker.Kafka;
 
-/// <summary>The protocol's error codes. A client that meets an unknown one takes it for <see cref="UnknownServerError"/>.</summary>
+/// <summary>The protocol's error codes. Clients treat an unknown code as <see cref="UnknownServerError"/>.</summary>
 public enum ErrorCode : short
 {
     UnknownServerError = -1,

@@ -1,9 +1,9 @@
 namespace ActorBroker.Kafka;
 
-/// <summary>What clients make of error codes.</summary>
+/// <summary>Classifies error codes as clients do.</summary>
 public static class ErrorCodes
 {
-    /// <summary>True when the same request may succeed if it is sent again: the exception class of the Java client is a retriable one.</summary>
+    /// <summary>Whether the same request may succeed when retried. This matches the Java client's retriable exceptions.</summary>
     public static bool IsRetriable(this ErrorCode error) => error
         is ErrorCode.CorruptMessage
             or ErrorCode.UnknownTopicOrPartition

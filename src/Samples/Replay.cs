@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Samples;
 
-/// <summary>Reads again what was written since a moment: here, the second half of what this sample has just written.</summary>
+/// <summary>Replays a topic from a timestamp: here, the second half of the records that the sample has just produced.</summary>
 internal static class Replay
 {
     private const string Topic = "replay";
@@ -16,7 +16,7 @@ internal static class Replay
         {
             for (var i = 0; i < Count; i++)
             {
-                // The time of a record is the application's, one minute apart here.
+                // The application sets the timestamps, here one minute apart.
                 await producer.SendAsync(new ProducerRecord<string, string>(Topic, $"key-{i % 7}", $"value {i}") { Timestamp = begin.AddMinutes(i) }, end);
             }
         }

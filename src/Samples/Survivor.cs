@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Samples;
 
-/// <summary>An actor that processes every record at least once, while the broker may be killed (<c>kill -9</c>) and started again under it.</summary>
+/// <summary>An actor that processes every record at least once, even if the broker is killed (<c>kill -9</c>) and restarted.</summary>
 internal static class Survivor
 {
     private const string Topic = "survivor";
@@ -27,14 +27,13 @@ internal static class Survivor
         using var pace = new PeriodicTimer(Pause);
         for (var i = 1; await pace.WaitForNextTickAsync(end); i++)
         {
-            // Awaited: waits while the node is away, and fails only when it stays away for longer than the delivery timeout.
+            // The send waits while the node is down, and fails only after the delivery timeout.
             await producer.SendAsync(new ProducerRecord<string, string>(Topic, $"account-{i % 5}", $"{i}"), end);
         }
     }
 }
 
-/// <summary>Processes deliveries. After a crash of this actor, of this process or of the broker what it has not acknowledged comes again, so
-/// what it does must bear being done twice: here, it remembers by key how far it has come.</summary>
+/// <summary>Processes deliveries. Unacknowledged records are redelivered after a crash of this actor, this process or the broker, so processing must be idempotent. Here, it tracks the last offset of each key.</summary>
 internal sealed class LedgerActor : ReceiveActor
 {
     private const int TellEvery = 100;

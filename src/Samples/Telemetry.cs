@@ -3,8 +3,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Samples;
 
-/// <summary>Actors publish metrics, logs and user-tracking events into three topics of one broker; three groups read them, each at its own
-/// pace and without knowing of the others.</summary>
+/// <summary>Actors publish metrics, logs and tracking events to three topics. Three consumer groups read them independently.</summary>
 internal static class Telemetry
 {
     private const int EventsEach = 1000;
@@ -45,7 +44,7 @@ internal static class Telemetry
         }
         catch (TopicExistsException)
         {
-            Console.WriteLine($"{topic} is there already");
+            Console.WriteLine($"{topic} already exists");
         }
     }
 
@@ -74,10 +73,10 @@ internal static class Telemetry
     }
 }
 
-/// <summary>Something that happened.</summary>
+/// <summary>A metric, log or tracking event.</summary>
 internal sealed record TelemetryEvent(string Source, int Number, double Value);
 
-/// <summary>Publishes a number of events and counts what became of them.</summary>
+/// <summary>Publishes a number of events and counts the acknowledgements.</summary>
 internal sealed class PublisherActor : ReceiveActor
 {
     public PublisherActor(IActorRef producer, string topic, int count)

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace ActorBroker.Kafka.Tests;
 
-/// <summary>Compares a decoded message with the JSON that says what it must hold.</summary>
+/// <summary>Compares a decoded message with its expected JSON.</summary>
 internal static class JsonComparison
 {
     /// <summary>Every member of the JSON object must be a property with the same value.</summary>

@@ -6,7 +6,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Tests;
 
-/// <summary>Every message in every version, with default and with random content, and bytes that are broken in every way.</summary>
+/// <summary>Round-trips every message in every version, with default and random content, and decodes corrupted frames.</summary>
 public sealed class MessagePropertyTests
 {
     private const int Seed = 20261120;
@@ -143,7 +143,7 @@ public sealed class MessagePropertyTests
     private static Type TypeOf(ApiKey key, string kind) =>
         typeof(IRequest).Assembly.GetType($"ActorBroker.Kafka.Messages.{key}{kind}", throwOnError: true)!;
 
-    /// <summary>Round 0 is the message as it is made: all defaults.</summary>
+    /// <summary>Round 0 leaves all properties at their defaults.</summary>
     private static object Make(Type type, Random random, int round)
     {
         var message = Activator.CreateInstance(type)!;

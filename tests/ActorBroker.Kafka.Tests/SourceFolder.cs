@@ -1,6 +1,6 @@
 namespace ActorBroker.Kafka.Tests;
 
-/// <summary>Finds the source tree from where the tests run.</summary>
+/// <summary>Locates the source tree from the tests' output folder.</summary>
 internal static class SourceFolder
 {
     public static string Root { get; } = Find();

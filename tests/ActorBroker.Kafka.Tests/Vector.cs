@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Kafka.Tests;
 
-/// <summary>Captured bytes with what they mean: a folder of Vectors, named for what it holds.</summary>
+/// <summary>A test vector: captured bytes and their expected decoding, from a subfolder of Vectors.</summary>
 public sealed class Vector : IXunitSerializable
 {
     private JsonDocument? _expected;

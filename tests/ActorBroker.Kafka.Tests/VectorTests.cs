@@ -3,7 +3,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Tests;
 
-/// <summary>Bytes of real clients, and answers that real clients took.</summary>
+/// <summary>Requests captured from real clients, and responses that real clients accepted.</summary>
 public sealed class VectorTests
 {
     [Theory]

@@ -90,7 +90,7 @@ public sealed class WireTests
         Assert.Equal(text, new WireReader(writer.ToArray()).ReadString(isFlexible: true));
     }
 
-    /// <summary>So that who sent it can be told what is wrong.</summary>
+    /// <summary>This lets the broker respond with a useful error.</summary>
     [Fact]
     public void A_string_is_read_whose_length_has_become_negative_in_its_16_bits()
     {
@@ -104,7 +104,7 @@ public sealed class WireTests
         Assert.Equal((7, 40_000), (reader.ReadInt16(), reader.LongestString));
     }
 
-    /// <summary>Names that were taken must fit where they are stored.</summary>
+    /// <summary>A name that was accepted must still fit when it is stored.</summary>
     [Fact]
     public void Bytes_that_are_no_text_do_not_take_more_room_when_they_are_written_again()
     {

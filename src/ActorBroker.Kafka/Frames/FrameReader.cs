@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace ActorBroker.Kafka.Frames;
 
-/// <summary>What a look at received bytes found.</summary>
+/// <summary>The result of checking received bytes for a frame.</summary>
 public enum FrameOutcome
 {
     Frame,
@@ -11,14 +11,14 @@ public enum FrameOutcome
     TooLarge,
 }
 
-/// <summary>Finds frames in a stream of bytes: a 4-byte big-endian length, then so many bytes.</summary>
+/// <summary>Splits a byte stream into frames: a 4-byte big-endian length, followed by that many bytes.</summary>
 public static class FrameReader
 {
     public const int LengthBytes = 4;
 
-    /// <summary>Looks for a whole frame at the beginning of <paramref name="bytes"/>.</summary>
-    /// <param name="frameBytesMax">Largest length that is accepted.</param>
-    /// <param name="length">The claimed length; 0 while it is not there. A frame begins <see cref="LengthBytes"/> behind the beginning.</param>
+    /// <summary>Checks whether <paramref name="bytes"/> starts with a complete frame.</summary>
+    /// <param name="frameBytesMax">The maximum accepted length.</param>
+    /// <param name="length">The declared length; 0 if the length field is incomplete. The frame's content starts at <see cref="LengthBytes"/>.</param>
     public static FrameOutcome Look(ReadOnlySpan<byte> bytes, int frameBytesMax, out int length)
     {
         length = 0;

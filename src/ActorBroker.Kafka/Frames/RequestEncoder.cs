@@ -6,7 +6,7 @@ namespace ActorBroker.Kafka.Frames;
 /// <summary>Writes whole request frames, as clients send them.</summary>
 public static class RequestEncoder
 {
-    /// <summary>Length, header and body. The writer must be empty.</summary>
+    /// <summary>Writes the length, header and body. The writer must be empty.</summary>
     public static void Encode(WireWriter writer, short version, int correlationId, string? clientId, IRequest body)
     {
         ArgumentNullException.ThrowIfNull(writer);

@@ -2,12 +2,12 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Kafka.Frames;
 
-/// <summary>The head of every request.</summary>
+/// <summary>The header of a request.</summary>
 /// <param name="ClientId">Never compact, not even in flexible versions.</param>
 public readonly record struct RequestHeader(ApiKey Key, short Version, int CorrelationId, string? ClientId)
 {
-    /// <summary>Reads a header. Of an API or version that is not known it reads what all versions share; the rest is left.</summary>
-    /// <param name="likelyClientId">That of the connection's last request.</param>
+    /// <summary>Reads a header. For an unknown API or version, it reads only the fields that all versions share.</summary>
+    /// <param name="likelyClientId">The client ID of the connection's previous request, which is reused if it matches.</param>
     /// <returns>False when the frame is too short, or the client id or the tagged fields are malformed.</returns>
     public static bool TryRead(ref WireReader reader, out RequestHeader header, string? likelyClientId = null)
     {

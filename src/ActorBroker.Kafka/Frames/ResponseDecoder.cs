@@ -7,7 +7,7 @@ namespace ActorBroker.Kafka.Frames;
 public static class ResponseDecoder
 {
     /// <summary>Reads header and body of the response to a request of this API and version.</summary>
-    /// <returns>Null when the API is not known. Look at the reader's error before using the body.</returns>
+    /// <returns>Null for an unknown API. Check the reader's error before using the body.</returns>
     public static IResponse? Decode(ApiKey key, short version, ref WireReader reader, out int correlationId)
     {
         correlationId = reader.ReadInt32();

@@ -6,7 +6,7 @@ namespace ActorBroker.Kafka.Frames;
 /// <summary>Writes whole response frames, as brokers send them.</summary>
 public static class ResponseEncoder
 {
-    /// <summary>Length, header and body. The writer must be empty.</summary>
+    /// <summary>Writes the length, header and body. The writer must be empty.</summary>
     public static void Encode(WireWriter writer, ApiKey key, short version, int correlationId, IResponse body)
     {
         ArgumentNullException.ThrowIfNull(writer);

@@ -7,7 +7,7 @@ public interface IResponse
 {
     ApiKey Api { get; }
 
-    /// <summary>Milliseconds for which the client shall send nothing more, since it has used up its quota (KIP-219). Of messages without such a field it is always 0.</summary>
+    /// <summary>How long the client must pause after exceeding its quota (KIP-219). Always 0 for messages without this field.</summary>
     int ThrottleTimeMs
     {
         get => 0;

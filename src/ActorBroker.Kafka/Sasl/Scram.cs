@@ -51,8 +51,8 @@ public static class Scram
 
     public static byte[] Hash(ScramMechanism mechanism, ReadOnlySpan<byte> text) => mechanism == ScramMechanism.Sha256 ? SHA256.HashData(text) : SHA512.HashData(text);
 
-    /// <summary>A client's key with its signature over both sides' messages makes the proof, and the proof with the signature gives the key.</summary>
-    /// <param name="said">The first messages of both sides, and the last one of the client without its proof.</param>
+    /// <summary>XORs with the ClientSignature, which turns the ClientKey into the ClientProof, or the proof back into the key.</summary>
+    /// <param name="said">The AuthMessage: the first messages of both sides, and the client's final message without its proof.</param>
     public static byte[] Combine(ScramMechanism mechanism, byte[] keyOrProof, byte[] storedKey, ReadOnlySpan<byte> said)
     {
         ArgumentNullException.ThrowIfNull(keyOrProof);

@@ -11,16 +11,16 @@ public enum WireError
     /// <summary>A length that is negative where null is not allowed, or below −1.</summary>
     NegativeLength,
 
-    /// <summary>More elements are claimed than the rest of the frame could hold.</summary>
+    /// <summary>The declared element count exceeds what the rest of the frame could hold.</summary>
     CountExceedsFrame,
 
     /// <summary>A variable-length integer longer than its type.</summary>
     VarIntTooLong,
 
-    /// <summary>Tags must rise strictly.</summary>
+    /// <summary>The tags are not in strictly ascending order.</summary>
     TagsOutOfOrder,
 
-    /// <summary>A tagged field whose content is not as long as it says.</summary>
+    /// <summary>A tagged field's content does not match its declared size.</summary>
     TagSizeMismatch,
 
     /// <summary>The version of the message is not known.</summary>

@@ -3,12 +3,11 @@ using System.Text;
 
 namespace ActorBroker.Kafka.Wire;
 
-/// <summary>Reads the protocol's primitive types from one frame, which may be hostile. The first bad field ends the reading:
-/// <see cref="Error"/> stays, and every later read gives a default.</summary>
+/// <summary>Reads the protocol's primitive types from one untrusted frame. The first invalid field sets <see cref="Error"/>, and every later read returns a default value.</summary>
 /// <remarks>Never throws. Byte fields are slices of the frame. All numbers are big endian.</remarks>
 public ref struct WireReader(ReadOnlyMemory<byte> frame)
 {
-    /// <summary>One letter for each byte that is none: with U+FFFD, text would be longer where it is written again.</summary>
+    /// <summary>Replaces invalid bytes with '?'. U+FFFD takes three bytes, so the text would grow when it is encoded again.</summary>
     private static readonly Encoding Utf8 = Encoding.GetEncoding("utf-8", EncoderFallback.ReplacementFallback, new DecoderReplacementFallback("?"));
 
     private readonly ReadOnlyMemory<byte> _frame = frame;
@@ -17,7 +16,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
 
     public WireError Error { get; private set; }
 
-    /// <summary>Bytes that were not read yet. Some clients leave bytes behind their request; they are ignored.</summary>
+    /// <summary>The number of unread bytes. Some clients append bytes to their requests, which are ignored.</summary>
     public readonly int Remaining => _bytes.Length - _at;
 
     /// <summary>
@@ -25,7 +24,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
     /// </summary>
     public int LongestString { get; private set; }
 
-    /// <summary>Bytes that were read.</summary>
+    /// <summary>The number of bytes read.</summary>
     public readonly int Position => _at;
 
     public bool ReadBool() => Take(1, out var field) && field[0] != 0;
@@ -105,7 +104,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         var length = isFlexible ? ReadCompactLength() : ReadInt16();
         if (length < -1)
         {
-            length = (ushort)length;    // librdkafka writes longer strings than it has room for, and so their length as a negative one
+            length = (ushort)length;    // librdkafka writes strings over 32,767 bytes, whose length overflows to a negative number
         }
 
         if (length < 0)
@@ -143,8 +142,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         return Take(length, out _) ? _frame.Slice(start, length) : ReadOnlyMemory<byte>.Empty;
     }
 
-    /// <summary>Element count of an array, −1 for null. No larger than what the rest of the frame could hold, so that a hostile
-    /// count costs nothing.</summary>
+    /// <summary>The element count of an array, or −1 for null. It is checked against the rest of the frame, so that a hostile count cannot cause a large allocation.</summary>
     /// <param name="elementBytesMin">Smallest size of one element.</param>
     public int ReadArrayCount(bool isFlexible, int elementBytesMin)
     {
@@ -158,7 +156,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         return count <= Remaining / elementBytesMin ? count : Fail(WireError.CountExceedsFrame);
     }
 
-    /// <summary>For a field that may not be null and was.</summary>
+    /// <summary>Reports a null in a field that is not nullable.</summary>
     public string NotNull()
     {
         Fail(WireError.NegativeLength);
@@ -173,8 +171,8 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         return count <= (uint)Remaining / 2 ? (int)count : Fail(WireError.CountExceedsFrame);
     }
 
-    /// <summary>Reads the head of a tagged field.</summary>
-    /// <param name="previous">The tag before; −1 at first.</param>
+    /// <summary>Reads the tag and size of a tagged field.</summary>
+    /// <param name="previous">The previous tag; −1 for the first field.</param>
     /// <param name="end">Where the field's content ends.</param>
     /// <returns>The tag; −1 after an error.</returns>
     public int ReadTag(int previous, out int end)
@@ -203,7 +201,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         return (int)tag;
     }
 
-    /// <summary>Passes over a tagged field that is not known.</summary>
+    /// <summary>Skips an unknown tagged field.</summary>
     public void SkipTo(int end)
     {
         if (Error == WireError.None)
@@ -213,7 +211,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         }
     }
 
-    /// <summary>A known tagged field must end where its size said.</summary>
+    /// <summary>Checks that a known tagged field has ended at its declared size.</summary>
     public void ExpectAt(int end)
     {
         if (Error == WireError.None && _at != end)
@@ -222,7 +220,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         }
     }
 
-    /// <summary>Passes over all tagged fields.</summary>
+    /// <summary>Skips all tagged fields.</summary>
     public void SkipTags()
     {
         var count = ReadTagCount();
@@ -234,7 +232,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         }
     }
 
-    /// <summary>Ends the reading.</summary>
+    /// <summary>Records the first error and stops reading.</summary>
     public int Fail(WireError error)
     {
         if (Error == WireError.None)

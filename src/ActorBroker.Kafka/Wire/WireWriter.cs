@@ -5,9 +5,8 @@ using System.Text;
 
 namespace ActorBroker.Kafka.Wire;
 
-/// <summary>Writes the protocol's primitive types into pooled memory. Large blocks of records are not copied: they become
-/// segments of their own among the others.</summary>
-/// <remarks>One owner, who disposes it when the bytes are sent. Spliced memory stays the caller's and must live as long.</remarks>
+/// <summary>Writes the protocol's primitive types into pooled memory. Large byte fields are not copied, but spliced in as separate segments.</summary>
+/// <remarks>Not thread-safe. Dispose it once the bytes are sent. Spliced memory still belongs to the caller, and must stay valid until then.</remarks>
 public sealed class WireWriter : IDisposable
 {
     private const int FirstChunkBytes = 256;
@@ -28,7 +27,7 @@ public sealed class WireWriter : IDisposable
     /// <summary>All bytes in order. Valid until the next write, <see cref="Reset"/> or <see cref="Dispose"/>.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Segments => Seal();
 
-    /// <summary>Adds the <see cref="Segments"/> to those of others.</summary>
+    /// <summary>Appends the <see cref="Segments"/> to a list.</summary>
     public void AddTo(List<ReadOnlyMemory<byte>> segments)
     {
         ArgumentNullException.ThrowIfNull(segments);
@@ -154,7 +153,7 @@ public sealed class WireWriter : IDisposable
         }
     }
 
-    /// <summary>Bytes without a length before them; large ones are spliced in, not copied.</summary>
+    /// <summary>Bytes without a length prefix; large ones are spliced in, not copied.</summary>
     public void WriteRaw(ReadOnlyMemory<byte> bytes)
     {
         if (bytes.Length < SpliceBytesMin)
@@ -167,7 +166,7 @@ public sealed class WireWriter : IDisposable
         Length += bytes.Length;
     }
 
-    /// <summary>A tagged field: its content is written by <paramref name="content"/>, its size is put before it.</summary>
+    /// <summary>Writes a tagged field: the tag, the size, and whatever <paramref name="content"/> writes.</summary>
     public void WriteTag<T>(int tag, T state, Action<WireWriter, T> content)
     {
         ArgumentNullException.ThrowIfNull(content);
@@ -193,7 +192,7 @@ public sealed class WireWriter : IDisposable
         return bytes;
     }
 
-    /// <summary>Forgets all that was written; the writer can be used again.</summary>
+    /// <summary>Discards the written bytes, so that the writer can be reused.</summary>
     public void Reset()
     {
         if (_chunk.Length > 0)
@@ -248,7 +247,7 @@ public sealed class WireWriter : IDisposable
         (_sealed, _at) = (0, 0);
     }
 
-    /// <returns>The segments, with all that is written.</returns>
+    /// <returns>The segments, including all bytes written so far.</returns>
     private List<ReadOnlyMemory<byte>> Seal()
     {
         _segments ??= [];

@@ -7,23 +7,23 @@ using Parquet.Serialization;
 
 namespace ActorBroker.Samples.Bookshop;
 
-/// <summary>Holds all that has come out against a plain calculation over what was sold.</summary>
+/// <summary>Checks all outputs against a direct computation from the orders sold.</summary>
 /// <param name="lake">The folder with the Parquet files.</param>
 /// <param name="catalog">A node's Iceberg catalog.</param>
 internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Database database, string lake, Uri catalog, TextWriter output)
 {
-    /// <summary>For what is still on its way.</summary>
+    /// <summary>How long to wait for results that are still in flight.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
-    /// <exception cref="ShopException">A number is wrong, and stays so.</exception>
+    /// <exception cref="ShopException">A result is still wrong after the timeout.</exception>
     public async Task RunAsync(CancellationToken ct)
     {
         await SameAsync("orders in the log, each once", sold, async () => (await ReadAsync<Order>(Names.Orders, ct)).Select(record => record.Value), ct);
         await SameAsync("sums of a country's minute", await SalesAsync(ct), async () =>
             (await ReadAsync<Sales>(Names.Sales, ct)).Select(record => record.Value).GroupBy(sum => (sum.Country, sum.Minute), (_, sums) => sums.Last()), ct);
 
-        // Logins by HTTP and the service's work are at least once: what follows from them may be there twice.
+        // The HTTP logins and the shipping service are at-least-once, so their results may have duplicates.
         await SameAsync("fraud alarms", Ids(Customers.IsThief), async () => (await ReadAsync<Alarm>(Names.Alarms, ct)).Select(record => record.Value.Order).Distinct(), ct);
         await SameAsync("parcels", Ids(order => !Shipping.HasNoAddress(order)), () => OrdersInAsync(Names.Parcels, ct), ct);
         await SameAsync("dead letters", Ids(Shipping.HasNoAddress), () => OrdersInAsync(Names.DeadLetters, ct), ct);
@@ -38,12 +38,12 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
 
     private int[] Ids(Func<Order, bool> isMeant) => [.. sold.Where(isMeant).Select(order => order.Id)];
 
-    /// <summary>An order counts in the minute of its record.</summary>
+    /// <summary>An order counts toward the minute of its record's timestamp.</summary>
     private async Task<IReadOnlyList<Sales>> SalesAsync(CancellationToken ct) => [.. (await ReadAsync<Order>(Names.Orders, ct)).GroupBy(
         record => (record.Value.Country, Minute: DateTimeOffset.FromUnixTimeMilliseconds(record.TimestampMs / 60_000 * 60_000)),
         (of, records) => new Sales(of.Country, of.Minute, records.Sum(record => record.Value.Total)))];
 
-    /// <summary>Waits until exactly what is expected is found, in any order.</summary>
+    /// <summary>Waits until exactly the expected items are found, in any order.</summary>
     private async Task SameAsync<T>(string what, IReadOnlyList<T> expected, Func<Task<IEnumerable<T>>> find, CancellationToken ct)
     {
         for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, TimeProvider.System, ct))

@@ -4,7 +4,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Samples.Bookshop;
 
-/// <summary>What comes in. A customer logs in, which the web site tells by HTTP; orders, which is a row in the database and no more; and leaves a metric.</summary>
+/// <summary>Generates the input. Each customer logs in, which the web site reports over HTTP, and places an order, which is only a database row. The checkout time is produced as a metric.</summary>
 internal sealed class Customers(Database database, IReadOnlyList<NodeProcess> nodes, BrokerClient client) : IAsyncDisposable
 {
     private const int PostsMax = 20;
@@ -14,10 +14,10 @@ internal sealed class Customers(Database database, IReadOnlyList<NodeProcess> no
     private readonly HttpClient _web = new();
     private readonly Producer<string, Metric> _metrics = client.CreateProducer<string, Metric>(new() { ValueSerializer = Serializers.Json<Metric>() });
 
-    /// <param name="id">From 1 on.</param>
+    /// <param name="id">Starts at 1.</param>
     public static Order OrderOf(int id) => new(id, $"visit-{id}", Titles[id % Titles.Length], Countries[id % Countries.Length], 5.99m + (id * 7 % 40));
 
-    /// <summary>Some pay with a card that is not theirs.</summary>
+    /// <summary>Some customers pay with a stolen card.</summary>
     public static bool IsThief(Order order) => order.Id % 37 == 0;
 
     public async Task BuyAsync(Order order, CancellationToken ct)
@@ -35,7 +35,7 @@ internal sealed class Customers(Database database, IReadOnlyList<NodeProcess> no
         await _metrics.DisposeAsync();
     }
 
-    /// <summary>Any node takes it. One whose answer is lost may be stored twice.</summary>
+    /// <summary>Posts the login to any node. If a response is lost, the retry may store it twice.</summary>
     private async Task LogInAsync(Order order, CancellationToken ct)
     {
         var login = new Login(IsThief(order) ? "Atlantis" : order.Country);
@@ -50,7 +50,7 @@ internal sealed class Customers(Database database, IReadOnlyList<NodeProcess> no
             }
             catch (HttpRequestException) when (post < PostsMax)
             {
-                // That node is dead, or starts: the next one.
+                // That node is down or still starting, so try the next one.
             }
         }
     }

@@ -3,15 +3,15 @@ using Npgsql;
 
 namespace ActorBroker.Samples.Bookshop;
 
-/// <summary>A PostgreSQL server of the shop's own, which ends with it.</summary>
+/// <summary>A private PostgreSQL server, which stops with the shop.</summary>
 internal sealed class Database(int port) : IAsyncDisposable
 {
     private const string Debian = "/usr/lib/postgresql";
 
-    /// <summary>Not below the shop's folder: the server may be another user.</summary>
+    /// <summary>Outside the shop's folder, because the server may run as another user.</summary>
     private readonly string _folder = Path.Combine(Path.GetTempPath(), $"bookshop-postgres-{Path.GetRandomFileName()}");
 
-    /// <summary>The folder with the server's programs; null: there is none.</summary>
+    /// <summary>The folder with the server's programs; null if PostgreSQL is not installed.</summary>
     public static string? Programs => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
         .Concat(Directory.Exists(Debian) ? Directory.GetDirectories(Debian, "bin", SearchOption.AllDirectories) : [])
         .FirstOrDefault(folder => File.Exists(Path.Combine(folder, "initdb")));
@@ -27,7 +27,7 @@ internal sealed class Database(int port) : IAsyncDisposable
         await AskAsync("CREATE TABLE orders (id int PRIMARY KEY, visit text, title text, country text, total numeric)", [], ct);
     }
 
-    /// <returns>The first value of the statement's answer, if it has one.</returns>
+    /// <returns>The first value of the statement's result, if any.</returns>
     public async Task<object?> AskAsync(string sql, object[] values, CancellationToken ct)
     {
         await using var connection = new NpgsqlConnection(Address);
@@ -64,7 +64,7 @@ internal sealed class Database(int port) : IAsyncDisposable
         await process.WaitForExitAsync();
         if (process.ExitCode != 0)
         {
-            var logged = File.Exists(LogFile) ? await File.ReadAllTextAsync(LogFile) : "";    // it goes with the folder
+            var logged = File.Exists(LogFile) ? await File.ReadAllTextAsync(LogFile) : "";    // the log is deleted with the folder
             throw new ShopException($"PostgreSQL's {program} has failed. Is port {port} free, or is another shop open? {string.Concat(said)}{logged}");
         }
     }

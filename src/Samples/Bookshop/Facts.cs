@@ -3,8 +3,8 @@ using System.Text.Json.Serialization;
 namespace ActorBroker.Samples.Bookshop;
 
 /// <summary>A row of the table <c>orders</c>.</summary>
-/// <param name="Visit">To the web site, in which it was placed.</param>
-/// <param name="Country">Where the card that has paid is from.</param>
+/// <param name="Visit">The web site visit during which the order was placed.</param>
+/// <param name="Country">The country of the payment card.</param>
 public sealed record Order(
     [property: JsonPropertyName("id")] int Id,
     [property: JsonPropertyName("visit")] string Visit,
@@ -12,13 +12,13 @@ public sealed record Order(
     [property: JsonPropertyName("country")] string Country,
     [property: JsonPropertyName("total")] decimal Total);
 
-/// <summary>What the web site tells when a visit begins. The record's key is the visit.</summary>
+/// <summary>The event that the web site sends when a visit starts. The record's key is the visit.</summary>
 public sealed record Login(string Country);
 
-/// <summary>Of one country in one minute, so far.</summary>
+/// <summary>The running total of one country in one minute.</summary>
 public sealed record Sales(string Country, DateTimeOffset Minute, decimal Total);
 
-/// <summary>An order for a person to look at.</summary>
+/// <summary>A suspicious order that needs manual review.</summary>
 public sealed record Alarm(int Order, string Reason);
 
 /// <summary>A number that a server has measured.</summary>

@@ -2,9 +2,8 @@ using System.Diagnostics;
 
 namespace ActorBroker.Samples.Bookshop;
 
-/// <summary>One of the shop's nodes, as a process of its own, so that it can be killed.</summary>
-/// <param name="folder">Shared by all nodes: whichever runs the connector of the lake writes to <c>connect/lake</c> there.
-/// Its folder <c>bucket</c> stands in for S3.</param>
+/// <summary>One of the shop's nodes, as a separate process so that it can be killed.</summary>
+/// <param name="folder">Shared by all nodes. The node that runs the lake connector writes to <c>connect/lake</c> in it, and its subfolder <c>bucket</c> stands in for S3.</param>
 internal sealed class NodeProcess(int id, string folder, int kafkaPort, int httpPort, int akkaPort) : IDisposable
 {
     private Process? _process;
@@ -17,7 +16,7 @@ internal sealed class NodeProcess(int id, string folder, int kafkaPort, int http
 
     private string Akka { get; } = $"akka.tcp://ActorBroker@127.0.0.1:{akkaPort}";
 
-    /// <summary>Ends when it serves clients.</summary>
+    /// <summary>Completes when the node is ready for clients.</summary>
     public async Task StartAsync(IEnumerable<NodeProcess> cluster, CancellationToken ct)
     {
         string[] arguments =
@@ -28,7 +27,7 @@ internal sealed class NodeProcess(int id, string folder, int kafkaPort, int http
             .. cluster.SelectMany(node => (string[])["--seed", node.Akka]),
         ];
         var start = new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = folder, RedirectStandardOutput = true };
-        start.Environment["DOTNET_EnableDiagnostics"] = "0";    // a process that is killed would leave its files for debuggers behind
+        start.Environment["DOTNET_EnableDiagnostics"] = "0";    // a killed process would leave its diagnostics files behind
         var ready = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         _process = Process.Start(start)!;
         _process.OutputDataReceived += (_, line) =>
@@ -45,7 +44,7 @@ internal sealed class NodeProcess(int id, string folder, int kafkaPort, int http
         }
     }
 
-    /// <summary>As <c>kill -9</c> does. It can be started again.</summary>
+    /// <summary>Kills the node, like <c>kill -9</c>. It can be started again.</summary>
     public void Kill()
     {
         _process?.Kill();

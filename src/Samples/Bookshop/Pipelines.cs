@@ -3,7 +3,7 @@ using ActorBroker.Streams;
 
 namespace ActorBroker.Samples.Bookshop;
 
-/// <summary>What is made of the shop's events: connectors, which run in the nodes, and topologies, which run in the shop.</summary>
+/// <summary>The processing of the shop's events: connectors, which run in the nodes, and topologies, which run in the shop's process.</summary>
 internal static class Pipelines
 {
     /// <summary>The settings that make a topic an Iceberg table with the current row of each key.</summary>

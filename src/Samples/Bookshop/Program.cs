@@ -5,7 +5,7 @@ using ActorBroker.Samples.Bookshop;
 var orders = 600;
 if (args.Length > 1 || (args is [var given] && !(int.TryParse(given, out orders) && orders is >= 1 and <= 100_000)))
 {
-    Console.Error.WriteLine("usage: ActorBroker.Samples.Bookshop [ORDERS]    1 to 100,000; 600 if nothing is said");
+    Console.Error.WriteLine("usage: ActorBroker.Samples.Bookshop [ORDERS]    1 to 100,000; the default is 600");
     return 2;
 }
 

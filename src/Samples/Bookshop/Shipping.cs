@@ -2,10 +2,10 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Samples.Bookshop;
 
-/// <summary>A service that makes a parcel of each order. What fails comes again later, while the others go on; what fails three times is a dead letter.</summary>
+/// <summary>A service that turns each order into a parcel. A failed order is retried later without blocking the others, and becomes a dead letter after three failures.</summary>
 internal static class Shipping
 {
-    /// <summary>No attempt helps.</summary>
+    /// <summary>These orders fail on every attempt.</summary>
     public static bool HasNoAddress(Order order) => order.Id % 50 == 0;
 
     public static async Task RunAsync(BrokerClient client, CancellationToken end)

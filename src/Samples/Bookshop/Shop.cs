@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Samples.Bookshop;
 
-/// <summary>The whole of it on one machine: a database, three nodes, and the shop's own services. All of its data goes when it is disposed of.</summary>
+/// <summary>The whole sample on one machine: a database, three nodes and the shop's services. Disposing it deletes all data.</summary>
 public sealed class Shop : IAsyncDisposable
 {
     /// <summary>Three for each node, and one for the database.</summary>
@@ -32,16 +32,16 @@ public sealed class Shop : IAsyncDisposable
             """);
     }
 
-    /// <summary>Whether PostgreSQL is installed: no shop opens without it.</summary>
+    /// <summary>Whether PostgreSQL is installed, which the shop requires.</summary>
     public static bool HasDatabaseServer => Database.Programs is not null;
 
-    /// <summary>Of a node that is not killed.</summary>
+    /// <summary>The web console of a node that is never killed.</summary>
     public Uri ConsoleAddress => new(_nodes[0].Http, "console/");
 
     private BrokerClient Client => BrokerClient.Get(_system);
 
-    /// <param name="ports"><see cref="PortCount"/> that are free.</param>
-    /// <param name="output">Is told what happens.</param>
+    /// <param name="ports"><see cref="PortCount"/> free ports.</param>
+    /// <param name="output">Receives progress messages.</param>
     /// <exception cref="ShopException">The database or a node cannot start.</exception>
     public static async Task<Shop> OpenAsync(int[] ports, TextWriter output, CancellationToken ct)
     {
@@ -58,8 +58,8 @@ public sealed class Shop : IAsyncDisposable
         }
     }
 
-    /// <summary>Has customers come. After a third of them a node is killed; it is started again after the last one.</summary>
-    /// <param name="pause">Between two of them.</param>
+    /// <summary>Places orders. One node is killed after a third of them, and restarted after the last one.</summary>
+    /// <param name="pause">The time between two orders.</param>
     public async Task SellAsync(int orders, TimeSpan pause, CancellationToken ct)
     {
         await using var customers = new Customers(_database, _nodes, Client);
@@ -81,20 +81,20 @@ public sealed class Shop : IAsyncDisposable
         await _output.WriteLineAsync($"{orders} orders for {_sold.Sum(order => order.Total)} in all. Node {victim.Id} is back.");
     }
 
-    /// <summary>Waits until all that follows from the orders is there, and tells its numbers.</summary>
-    /// <exception cref="ShopException">One of them is wrong.</exception>
+    /// <summary>Waits until all results of the orders have arrived, and prints their counts.</summary>
+    /// <exception cref="ShopException">A result is wrong.</exception>
     public async Task AuditAsync(CancellationToken ct)
     {
         var lake = Path.Combine(_folder.FullName, "connect", "lake");
         var audit = new Audit(_sold, Client, _database, lake, new Uri(_nodes[1].Http, "iceberg/"), _output).RunAsync(ct);
-        await await Task.WhenAny([audit, .. _services]);    // a service ends only by a failure
+        await await Task.WhenAny([audit, .. _services]);    // a service ends only if it fails
     }
 
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();
         await _system.Terminate();
-        await Task.WhenAll(_services).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);    // what has failed before, the audit has told
+        await Task.WhenAll(_services).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);    // the audit has reported any earlier failure
         Array.ForEach(_nodes, node => node.Dispose());
         await _database.DisposeAsync();
         _folder.Delete(recursive: true);
@@ -107,10 +107,10 @@ public sealed class Shop : IAsyncDisposable
         await _database.StartAsync(ct);
         await foreach (var start in Task.WhenEach([.. _nodes.Select(node => node.StartAsync(_nodes, ct))]))
         {
-            await start;    // the others would wait for one that has failed
+            await start;    // fail fast, because the other nodes would wait for a failed one
         }
 
-        // Whoever is killed, the other two must be able to go on.
+        // Wait until all three nodes are voters, so that the cluster survives the loss of any one.
         while ((await Client.Admin.DescribeQuorumAsync(ct: ct)).Members.Count(member => member.IsVoter) < _nodes.Length)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System, ct);

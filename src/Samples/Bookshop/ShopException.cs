@@ -1,4 +1,4 @@
 namespace ActorBroker.Samples.Bookshop;
 
-/// <summary>The shop cannot open, or its numbers are wrong. The message is for a person.</summary>
+/// <summary>The shop cannot start, or a result is wrong. The message is shown to the user.</summary>
 public sealed class ShopException(string message) : Exception(message);

@@ -6,7 +6,7 @@ using ActorBroker.Connect;
 
 namespace ActorBroker.Samples.Connectors;
 
-/// <summary>A source to copy: counts. <c>new ConnectOptions().WithKind("numbers", context => new NumbersSource(context))</c> makes it known to a worker.</summary>
+/// <summary>A minimal source connector that produces consecutive numbers. Register it with a worker by <c>new ConnectOptions().WithKind("numbers", context => new NumbersSource(context))</c>.</summary>
 public sealed class NumbersSource(ConnectorContext context) : SourceConnector
 {
     private const int PageSize = 10;
@@ -26,7 +26,7 @@ public sealed class NumbersSource(ConnectorContext context) : SourceConnector
             batch.Positions["next"] = $"{next}";
             yield return batch;
 
-            // Here the batch is stored: the place to acknowledge it to a source that wants that.
+            // The batch is now stored. If the external system needs an acknowledgement, send it here.
             if (next >= _count) await Task.Delay(TimeSpan.FromSeconds(1), context.Clock, ct);
         }
     }

@@ -6,8 +6,9 @@ using Confluent.Kafka.Admin;
 namespace ActorBroker.Samples.Retries;
 
 /// <summary>
-/// With Confluent.Kafka, and nothing but what any Kafka broker has: a topic for each stage, since a record that waits holds up those behind it; a header with the
-/// time; and partitions that are paused until their first record is due, while the consumer goes on polling, or its group would drop it.
+/// Retries with Confluent.Kafka and standard Kafka features only. Each delay has its own topic, because a waiting record blocks
+/// the later ones. A header holds the due time. A partition is paused until its first record is due, while the consumer keeps
+/// polling to stay in its group.
 /// </summary>
 public sealed class ConfluentByHand(Billing billing, TimeProvider clock)
 {
@@ -26,7 +27,7 @@ public sealed class ConfluentByHand(Billing billing, TimeProvider clock)
             BootstrapServers = billing.Bootstrap,
             GroupId = billing.Group,
             AutoOffsetReset = AutoOffsetReset.Earliest,
-            EnableAutoOffsetStore = false,    // or a record that is in hand, or waits, would be committed
+            EnableAutoOffsetStore = false,    // otherwise an unprocessed record could be committed
         }).SetPartitionsRevokedHandler((member, revoked) => Resume(member, revoked.Select(each => each.TopicPartition)))
             .SetPartitionsLostHandler((member, lost) => Resume(member, lost.Select(each => each.TopicPartition)))
             .Build();
@@ -71,7 +72,7 @@ public sealed class ConfluentByHand(Billing billing, TimeProvider clock)
         }
         catch (CreateTopicsException refused) when (refused.Results.TrueForAll(topic => topic.Error.Code is ErrorCode.NoError or ErrorCode.TopicAlreadyExists))
         {
-            // Another instance was first.
+            // Another instance has already created them.
         }
     }
 
@@ -91,7 +92,7 @@ public sealed class ConfluentByHand(Billing billing, TimeProvider clock)
         foreach (var partition in partitions.ToArray().Where(_paused.Remove)) consumer.Resume([partition]);
     }
 
-    /// <summary>To the next stage, or the dead letters. The position must not move before the broker has it.</summary>
+    /// <summary>Forwards to the next retry topic or the dead-letter topic. Store the offset only after this is acknowledged.</summary>
     private async Task PassOnAsync(IProducer<string, string> producer, ConsumeResult<string, string> order, Exception failure, CancellationToken end)
     {
         var (stage, headers) = (Array.IndexOf(_stages, order.Topic), order.Message.Headers);

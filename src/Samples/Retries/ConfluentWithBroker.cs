@@ -3,7 +3,7 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Samples.Retries;
 
-/// <summary>With Confluent.Kafka, where the broker waits and counts: after <c>actorbroker groups retry GROUP --delays 1s,2s,4s</c>. So it is in any language.</summary>
+/// <summary>Retries with Confluent.Kafka, where the broker delays the records and counts the attempts. Run <c>actorbroker groups retry GROUP --delays 1s,2s,4s</c> first. This works the same in any language.</summary>
 public static class ConfluentWithBroker
 {
     public static async Task RunAsync(Billing billing, CancellationToken end)

@@ -2,7 +2,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Samples.Retries;
 
-/// <summary>With the client library.</summary>
+/// <summary>Retries with the ActorBroker client library.</summary>
 public static class OneSetting
 {
     public static Task RunAsync(BrokerClient client, Billing billing, CancellationToken end) => client.ProcessAsync<string, string>(

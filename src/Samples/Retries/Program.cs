@@ -47,7 +47,7 @@ catch (OperationCanceledException) when (end.IsCancellationRequested)
 await system.Terminate();
 return 0;
 
-// Figs are there at the third attempt, unicorns never.
+// Figs are in stock from the third attempt on, and unicorns never.
 void Book(string order)
 {
     var attempt = attempts[order] = attempts.GetValueOrDefault(order) + 1;

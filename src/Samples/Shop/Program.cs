@@ -3,7 +3,7 @@ using ActorBroker.Hosting;
 using ActorBroker.Samples.Shop;
 using Akka.Hosting;
 
-// A web application with its broker inside. Start it, then order something:
+// A web application with an embedded broker. Start it, then order something:
 //   dotnet run --project src/Samples/Shop
 //   curl -d 'three apples' http://localhost:5000/orders/alice
 var builder = WebApplication.CreateBuilder(args);

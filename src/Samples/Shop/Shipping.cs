@@ -2,7 +2,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Samples.Shop;
 
-/// <summary>Ships what is ordered. After a restart it goes on where it was.</summary>
+/// <summary>Ships the orders. After a restart it resumes from the committed offset.</summary>
 internal sealed partial class Shipping(BrokerClient client, ILogger<Shipping> log) : BackgroundService
 {
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)

@@ -2,12 +2,11 @@ using ActorBroker.Streams;
 
 namespace ActorBroker.Samples.Streams;
 
-/// <summary>One log for history and for what comes, and one program for both. Where the rule changes, the new version begins at the beginning beside the old one, and readers go over to its topic when it has
-/// caught up: there is no second program for old data.</summary>
+/// <summary>One log and one program serve both historical and new data. When the rule changes, the new version reprocesses the log alongside the old one, and consumers switch to its topic once it has caught up.</summary>
 public static class CustomerTotals
 {
-    /// <param name="version">Part of all names: each version has a state and a result of its own.</param>
-    /// <param name="counts">The rule: what of a purchase counts.</param>
+    /// <param name="version">Part of every name, so that each version has separate state and output.</param>
+    /// <param name="counts">The rule: the amount that a purchase adds to the total.</param>
     public static Topology Build(int version, Func<Purchase, decimal> counts)
     {
         var topology = new Topology($"customer-totals-v{version}");

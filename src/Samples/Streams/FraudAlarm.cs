@@ -2,7 +2,7 @@ using ActorBroker.Streams;
 
 namespace ActorBroker.Samples.Streams;
 
-/// <summary>Warns when a card pays in one country, and its owner has logged in from another one within ten minutes.</summary>
+/// <summary>Raises an alarm when a card is used in one country within ten minutes of its owner's login from another.</summary>
 public static class FraudAlarm
 {
     public static Topology Build()
@@ -31,5 +31,5 @@ public sealed record Login(string Country);
 /// <inheritdoc cref="Login"/>
 public sealed record Payment(string Country, decimal Amount);
 
-/// <summary>Something for a person to look at.</summary>
+/// <summary>A suspicious payment that needs manual review.</summary>
 public sealed record Alarm(string Owner, decimal Amount, string Reason);

@@ -2,7 +2,7 @@ using ActorBroker.Streams;
 
 namespace ActorBroker.Samples.Streams;
 
-/// <summary>What each shop has sold in each minute, told once, when the minute is over.</summary>
+/// <summary>Each shop's sales per minute, emitted once when the window closes.</summary>
 public static class SalesPerMinute
 {
     public static Topology Build()
@@ -24,8 +24,8 @@ public static class SalesPerMinute
     }
 }
 
-/// <summary>Somebody has bought something.</summary>
+/// <summary>A purchase in a shop.</summary>
 public sealed record Order(string Shop, decimal Total);
 
-/// <summary>Of one shop in one minute.</summary>
+/// <summary>The total of one shop in one minute.</summary>
 public sealed record Sales(string Shop, DateTimeOffset Minute, decimal Total);

@@ -2,7 +2,7 @@ using ActorBroker.Streams;
 
 namespace ActorBroker.Samples.Streams;
 
-/// <summary>Follows the change log of a table of products, such as a database's connector writes it, and keeps a table for searching: word → products that have it in their name.</summary>
+/// <summary>Builds an inverted index from the changelog of a product table, such as a CDC connector produces: word → the products whose name contains it.</summary>
 public static class SearchTable
 {
     public static Topology Build()
@@ -32,5 +32,5 @@ public sealed record Product(string Name);
 /// <summary>The words of a product's name, and those that it had before.</summary>
 public sealed record Words(IReadOnlyList<string> Now, IReadOnlyList<string> Before);
 
-/// <summary>A product has a word now, or not any more.</summary>
+/// <summary>A word was added to or removed from a product's name.</summary>
 public sealed record Change(string Word, string Product, bool IsThere);

@@ -5,7 +5,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Samples.Streams;
 
-/// <summary>Runs a topology, with events that are made up, and prints what comes out.</summary>
+/// <summary>Runs a topology on generated events, and prints its output.</summary>
 internal static class StreamSample
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
@@ -22,14 +22,14 @@ internal static class StreamSample
             }
             catch (TopicExistsException)
             {
-                // From the last time.
+                // An earlier run has created it.
             }
         }
 
-        Console.WriteLine($"Events are on their way. What {topology.Name} makes of them is printed here: sums of a time when it is over.");
+        Console.WriteLine($"Producing events. The output of {topology.Name} follows; a window's result appears when it closes.");
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(end);
         Task[] all = [topology.RunAsync(system, ct: stop.Token), FeedAsync(client, events, stop.Token), PrintAsync(client, results, stop.Token)];
-        await Task.WhenAny(all);    // the first one that fails, or all when it is stopped
+        await Task.WhenAny(all);    // until one fails or the sample is stopped
         await stop.CancelAsync();
         await Task.WhenAll(all);
     }

@@ -2,7 +2,7 @@ using ActorBroker.Streams;
 
 namespace ActorBroker.Samples.Streams;
 
-/// <summary>The visits to a web site: what one visitor looks at, until 30 minutes pass without a page.</summary>
+/// <summary>Groups each visitor's page views into visits, which end after 30 minutes of inactivity.</summary>
 public static class VisitorSessions
 {
     public static Topology Build(TimeSpan? gap = null)
@@ -21,8 +21,8 @@ public static class VisitorSessions
     }
 }
 
-/// <summary>Somebody looks at a page. The record's key is the visitor.</summary>
+/// <summary>A page view. The record's key is the visitor.</summary>
 public sealed record PageView(string Page);
 
-/// <summary>All that somebody has looked at, at one go.</summary>
+/// <summary>The pages that a visitor viewed in one session.</summary>
 public sealed record Visit(string Visitor, DateTimeOffset Start, TimeSpan Duration, IReadOnlyList<string> Pages);

@@ -1,7 +1,6 @@
 namespace ActorBroker.Kafka.Tests.Generator;
 
-/// <summary>The generated messages are what the definitions say. After a change of a definition:
-/// <c>ACTORBROKER_REGENERATE=1 dotnet test tests/ActorBroker.Kafka.Tests --filter GeneratedCodeTests</c>.</summary>
+/// <summary>The generated messages must match their definitions. After changing a definition, run <c>ACTORBROKER_REGENERATE=1 dotnet test tests/ActorBroker.Kafka.Tests --filter GeneratedCodeTests</c>.</summary>
 public sealed class GeneratedCodeTests
 {
     [Fact]

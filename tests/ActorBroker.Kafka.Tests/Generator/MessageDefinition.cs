@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace ActorBroker.Kafka.Tests.Generator;
 
-/// <summary>Versions from <paramref name="Min"/> to <paramref name="Max"/>, both inclusive; written <c>3+</c>, <c>0-4</c> or <c>2</c>, <c>none</c> where there are none.</summary>
+/// <summary>An inclusive range of versions, written as <c>3+</c>, <c>0-4</c>, <c>2</c> or <c>none</c>.</summary>
 internal readonly record struct Versions(int Min, int Max)
 {
     public static readonly Versions None = new(int.MaxValue, -1);
@@ -46,7 +46,7 @@ internal sealed class FieldDefinition(string name, string type, Versions version
 
     public Versions Tagged { get; set; } = Versions.None;
 
-    /// <summary>Overrides the message's own: the client id of request headers is never compact.</summary>
+    /// <summary>Overrides the message's flexible versions: the client ID in request headers is never compact.</summary>
     public Versions? Flexible { get; set; }
 
     public string? Default { get; set; }
@@ -56,7 +56,7 @@ internal sealed class FieldDefinition(string name, string type, Versions version
     public bool IsNullable => Nullable != Versions.None;
 }
 
-/// <summary>One message, read from a definition file: a head line, then one line a field, indented below what it belongs to.</summary>
+/// <summary>One message of a definition file: a header line, then one line per field, indented under its parent.</summary>
 internal sealed class MessageDefinition(string kind, string name)
 {
     /// <summary><c>request</c>, <c>response</c> or <c>data</c>.</summary>

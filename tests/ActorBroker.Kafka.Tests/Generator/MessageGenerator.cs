@@ -4,7 +4,7 @@ using System.Text;
 namespace ActorBroker.Kafka.Tests.Generator;
 
 /// <summary>Writes the C# of one message.</summary>
-/// <remarks>A struct that is tagged, or may be null, is a nullable property: null means absent, which the protocol says by its default.</remarks>
+/// <remarks>A tagged or nullable struct becomes a nullable property. Null means absent, which the protocol treats as the default.</remarks>
 internal sealed class MessageGenerator(MessageDefinition message)
 {
     private readonly StringBuilder _code = new();
@@ -56,7 +56,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
         Close();
     }
 
-    /// <summary>A nested type cannot be called as a property is.</summary>
+    /// <summary>A nested type cannot have the same name as a property.</summary>
     private string TypeName(string name) => HasProperty(message.Fields, name) ? name + "Data" : name;
 
     private static bool HasProperty(List<FieldDefinition> fields, string name) =>
@@ -313,7 +313,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
             {
                 Line($"if ({value} is null)");
                 Open();
-                // Where the version knows no null, empty is the closest.
+                // A version that does not allow null gets an empty array instead.
                 var absent = In(field.Nullable) is { Length: > 0 } sometimesNull ? $"{sometimesNull.Replace("version", version, StringComparison.Ordinal)} ? -1 : 0" : "-1";
                 Line($"{writer}.WriteArrayCount({absent}, {flexible});");
                 Close();
@@ -470,7 +470,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
             .Where(field => field.Versions.Contains(version) && !field.Tagged.Contains(version))
             .Sum(field => field.IsArray ? (message.Flexible.Contains(version) ? 1 : 4) : field.IsNullable && _structs.ContainsKey(field.ElementType) ? 1 : MinBytes(field.ElementType));
 
-    /// <summary>In which versions the field is on the wire outside the tagged fields; null: in none.</summary>
+    /// <summary>The condition for the versions in which the field is untagged; null if it is always tagged.</summary>
     private string? Minus(FieldDefinition field)
     {
         if (field.Tag < 0)

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace ActorBroker.Kafka.Tests.Generator;
 
-/// <summary>Writes the tables over all messages: version ranges, and who reads what.</summary>
+/// <summary>Generates the lookup tables for all messages: version ranges and decoders.</summary>
 internal static class TableGenerator
 {
     public static string Generate(IReadOnlyList<MessageDefinition> messages)
