@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Benchmarks;
 
-/// <summary>Cancelled when somebody asks this program to end, so that it can clean up.</summary>
+/// <summary>A token that is cancelled on SIGINT, SIGTERM or SIGHUP, so that the program can clean up.</summary>
 internal sealed class Interruption : IDisposable
 {
     private readonly CancellationTokenSource _source = new();

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace ActorBroker.Benchmarks;
 
-/// <summary>This program again, as another process.</summary>
+/// <summary>Starts child processes, including further instances of this program.</summary>
 internal static class Peer
 {
     /// <param name="role">The other process's only argument.</param>

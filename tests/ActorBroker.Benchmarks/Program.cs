@@ -18,8 +18,7 @@ using ActorBroker.Benchmarks.Streams;
 using ActorBroker.Benchmarks.Tiering;
 using ActorBroker.Benchmarks.WebConsole;
 
-// usage: dotnet run -c Release --project tests/ActorBroker.Benchmarks -- native | share-groups | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|count-disk|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value]
-//        | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]
+// usage: dotnet run -c Release --project tests/ActorBroker.Benchmarks -- SCENARIO [OPTIONS]; run it without arguments for the list.
 return args switch
 {
     ["native", .. var rest] => await NativeBenchmark.RunAsync(rest),
@@ -57,8 +56,34 @@ return args switch
 
 static int Usage()
 {
-    Console.Error.WriteLine(
-        "usage: ActorBroker.Benchmarks native | table [--megabytes N] | table-commits PYTHON | tiering PART | share-groups | librdkafka [--nodes 1|3] [--runs N] | transactions | delays [--waiting N] [--rate N] | streams [--only copy|count|count-once|streamiz] | standby [--gigabytes N] | idle | parts [--filter GLOB] | links | slow-disk | segments [--segments N] | metadata | console [--topics N] [--groups N] [--millions N] | cluster [--partitions N] [--logs DIR] [--set path=value] | fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value] | partitions [--partitions N] [--set path=value] | scale [--partitions N] [--filled N] [--logs DIR] [--set path=value] | kill [--times N] [--seed N] | abuse [--seconds-factor F] [--only KIND]");
-    Console.Error.WriteLine("       floor PORT [0|1|2] | postgres CONNECTION_STRING | migration");
+    Console.Error.WriteLine("""
+        usage: ActorBroker.Benchmarks SCENARIO, where SCENARIO is one of:
+          native
+          table [--megabytes N]
+          table-commits PYTHON
+          tiering PART
+          share-groups
+          librdkafka [--nodes 1|3] [--runs N]
+          transactions
+          delays [--waiting N] [--rate N]
+          streams [--only copy|count|count-once|count-disk|streamiz]
+          standby [--gigabytes N]
+          idle
+          parts [--filter GLOB]
+          links
+          slow-disk
+          segments [--segments N]
+          metadata
+          console [--topics N] [--groups N] [--millions N]
+          cluster [--partitions N] [--logs DIR] [--set path=value]
+          fleet [--nodes N] [--partitions N] [--megabytes N] [--seconds N] [--logs DIR] [--set path=value]
+          partitions [--partitions N] [--set path=value]
+          scale [--partitions N] [--filled N] [--logs DIR] [--set path=value]
+          kill [--times N] [--seed N]
+          abuse [--seconds-factor F] [--only KIND]
+          floor PORT [0|1|2]
+          postgres CONNECTION_STRING
+          migration
+        """);
     return 2;
 }

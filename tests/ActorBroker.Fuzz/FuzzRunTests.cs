@@ -2,7 +2,7 @@ using ActorBroker.Fuzz.Running;
 
 namespace ActorBroker.Fuzz;
 
-/// <summary>A run finds what it is there to find.</summary>
+/// <summary>The fuzzer detects planted bugs.</summary>
 public sealed class FuzzRunTests
 {
     private static readonly byte[] Right = [.. Enumerable.Range(0, 40).Select(number => (byte)number)];

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Fuzz;
 
-/// <summary>The short form: inputs of one seed, spread over all targets. Program.cs has the long one.</summary>
+/// <summary>A short run with one seed, spread over all targets. Program.cs does the long run.</summary>
 /// <remarks>Runs alone: growth is measured on the whole heap, here and in <see cref="FuzzRunTests"/>.</remarks>
 [Collection(nameof(FuzzTests))]
 [CollectionDefinition(nameof(FuzzTests), DisableParallelization = true)]

@@ -5,7 +5,7 @@ using ActorBroker.Fuzz.Targets;
 
 namespace ActorBroker.Fuzz;
 
-/// <summary>The long run: as many inputs as are asked for, from any seed.</summary>
+/// <summary>The long run, with any number of inputs and any seed.</summary>
 internal static class Program
 {
     private const int ExitFound = 1;
@@ -54,7 +54,7 @@ internal static class Program
         var grown = run.Growth > target.GrowthMax;
         if (grown)
         {
-            Console.WriteLine($"{name}: {run.Growth} bytes stay, at most {target.GrowthMax}");
+            Console.WriteLine($"{name}: {run.Growth} bytes are retained, and the limit is {target.GrowthMax}");
         }
 
         return findings.Count + (grown ? 1 : 0);

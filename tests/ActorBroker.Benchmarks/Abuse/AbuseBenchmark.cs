@@ -4,26 +4,25 @@ using ActorBroker.Benchmarks.Cluster;
 
 namespace ActorBroker.Benchmarks.Abuse;
 
-/// <summary>One node, clients that abuse it, each kind in a process of its own, and a producer and a consumer that must not notice.</summary>
-/// <remarks>The abusers and the node share the machine with those two. What that alone costs them is seen while the same clients abuse another
-/// node beside this one: the rest is what one client of a node does to another.</remarks>
+/// <summary>Measures how misbehaving clients affect a well-behaved producer and consumer on the same node. Each kind of client runs in a separate process.</summary>
+/// <remarks>All processes share one machine. As a control, the same clients first load a second node, which shows the cost of sharing the machine. The rest is interference within the node.</remarks>
 internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe probe, double part, CancellationToken end)
 {
-    /// <summary>The 99th percentile may be so many times its idle value, ...</summary>
+    /// <summary>The allowed ratio of the p99 to its idle value.</summary>
     private const double RatioMax = 2;
 
-    /// <summary>... or so many times what it is while another node is abused: then it is the machine's.</summary>
+    /// <summary>The allowed ratio of the p99 to its value in the control run. Meeting either limit is enough.</summary>
     private const double RatioBesideMax = 1.25;
 
     private static readonly TimeSpan BesideMax = TimeSpan.FromSeconds(20);
     private const long OrdinaryMax = 200;
 
-    /// <summary>An idle node, both totals, one large request, 5,000 connections: 70 + 128 + 100 + 100 MB.</summary>
+    /// <summary>An idle node, both memory budgets, one large request and 5,000 connections: 70 + 128 + 100 + 100 MB.</summary>
     private const long PeakMax = 400;
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(10);
 
-    /// <summary>The abuser's process has started, been compiled and opened its connections: that takes the cores, too, and is not the abuse.</summary>
+    /// <summary>Excludes the startup, JIT compilation and connecting of the client process, which also take CPU.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(8);
     private static readonly TimeSpan Afterwards = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Sample = TimeSpan.FromMilliseconds(50);
@@ -31,7 +30,7 @@ internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe prob
     private readonly List<string> _rows = [];
     private readonly List<string> _missed = [];
 
-    /// <summary><c>abuse [--seconds-factor F] [--only KIND]</c>; <c>abuse --peer KIND PORT SECONDS</c> is what it starts itself.</summary>
+    /// <summary><c>abuse [--seconds-factor F] [--only KIND]</c>. It starts <c>abuse --peer KIND PORT SECONDS</c> as a child process.</summary>
     /// <returns>1 when a goal is missed.</returns>
     public static async Task<int> RunAsync(string[] args)
     {
@@ -112,8 +111,8 @@ internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe prob
 
     private static bool IsTooMuch(double idle, double beside, double abused) => abused > RatioMax * idle && abused > RatioBesideMax * beside;
 
-    /// <summary>Lets one kind of client abuse a node.</summary>
-    /// <returns>What the probe noticed meanwhile, what the abuser says, the memory of the probed node at most.</returns>
+    /// <summary>Runs one kind of misbehaving client against a node.</summary>
+    /// <returns>The probe's latencies, the client's report, and the probed node's peak memory.</returns>
     private async Task<((double Acks, double EndToEnd, int Count) Noticed, string Report, long Peak)> RunAsync(string kind, AbuseNode abused, TimeSpan time)
     {
         using var peer = await AbusePeer.StartAsync(kind, abused.Port, time);
@@ -141,7 +140,7 @@ internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe prob
         }
         finally
         {
-            peer.Kill();    // it would go on when this ends early
+            peer.Kill();    // it would keep running if this method ended early
         }
 
         var noticed = measured ?? probe.Take();

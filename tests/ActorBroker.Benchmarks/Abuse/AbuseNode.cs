@@ -8,7 +8,7 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Benchmarks.Abuse;
 
-/// <summary>The node that is abused, with a topic that is worth reading.</summary>
+/// <summary>The node under test, with a large topic to fetch.</summary>
 internal sealed class AbuseNode : IDisposable
 {
     public const string Feed = "feed";
@@ -32,7 +32,7 @@ internal sealed class AbuseNode : IDisposable
 
     public int Port { get; }
 
-    /// <summary>Memory of the process that is in use and in the machine's memory.</summary>
+    /// <summary>The resident memory of the process.</summary>
     public long ResidentMegabytes => _process.ResidentBytes >> 20;
 
     public static async Task<AbuseNode> StartAsync(CancellationToken end)

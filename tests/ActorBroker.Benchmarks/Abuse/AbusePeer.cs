@@ -22,8 +22,7 @@ internal static class AbusePeer
     private const int EverythingThereIs = int.MaxValue;
     private const string Begun = "begun";
 
-    /// <summary>These clients would be on other machines: what they take of this one's cores is not what they do to the node. That they do all
-    /// they should is seen by what they report.</summary>
+    /// <summary>Real clients would run on other machines, so their CPU use must not count against the node. Their report shows that they still generate the full load.</summary>
     private static readonly string[] LeastPriority = OperatingSystem.IsWindows() ? [] : ["nice", "-n", "19"];
 
     public static async Task<Process> StartAsync(string kind, int port, TimeSpan time)
@@ -43,7 +42,7 @@ internal static class AbusePeer
 
     public static async Task<int> RunAsync(string kind, int port, TimeSpan time)
     {
-        var end = CancellationToken.None;    // who has started it kills it
+        var end = CancellationToken.None;    // the parent process kills it
         var connections = new List<Socket>();
         try
         {
@@ -73,7 +72,7 @@ internal static class AbusePeer
             await connections[^1].SendAsync(hello, end);
             if (number % OpenedTogether == 0)
             {
-                await Pause.ForAsync(BetweenOpenings, end);    // what a flood of new connections does is measured by itself
+                await Pause.ForAsync(BetweenOpenings, end);    // "churn" measures a flood of new connections separately
             }
         }
 
@@ -141,7 +140,7 @@ internal static class AbusePeer
                     await connection.SendAsync(hello, end);
                 }
 
-                connection.LingerState = new LingerOption(enable: true, 0);    // reset: this side's ports would run out
+                connection.LingerState = new LingerOption(enable: true, 0);    // close with a reset, or the client would run out of ports
             }
 
             await timer.WaitForNextTickAsync(end);
@@ -204,7 +203,7 @@ internal static class AbusePeer
         return socket;
     }
 
-    /// <summary>Whether the node has not closed it, as far as can be told without reading.</summary>
+    /// <summary>Whether the connection is still open, as far as a write can detect.</summary>
     private static bool IsOpen(Socket socket)
     {
         try

@@ -5,7 +5,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Benchmarks.Abuse;
 
-/// <summary>A well-behaved producer, one record of 1 KB in flight, acks of the leader, and a consumer of the same partition.</summary>
+/// <summary>A well-behaved producer with acks=1 and one 1 KB record in flight, and a consumer of the same partition.</summary>
 internal sealed class Probe : IAsyncDisposable
 {
     private const string Topic = "probe";
@@ -50,7 +50,7 @@ internal sealed class Probe : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // as asked for
+            // A normal shutdown.
         }
 
         _enough.Dispose();

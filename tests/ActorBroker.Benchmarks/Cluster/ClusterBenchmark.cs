@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace ActorBroker.Benchmarks.Cluster;
 
-/// <summary>Three nodes as processes: what they take to start, with many partitions, while nothing happens, and when one of them goes.</summary>
+/// <summary>Three node processes: startup time, the cost of many partitions, idle cost, failover and controlled shutdown.</summary>
 internal sealed class ClusterBenchmark(int partitions, string[] settings, string? logs)
 {
     private const string Topic = "many";
@@ -113,7 +113,7 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
         var placed = TimeUntilAsync(killed, trio.CreateTopicAsync(other, "after-kill-anywhere", 1, end));
         var assigned = TimeUntilAsync(killed, trio.CreateTopicAsync(other, "after-kill", 1, end, on: other));
         _table.Add("metadata leader killed, until a topic is created through and on another node", "< 3 s", Seconds(await assigned));
-        _table.Add("the same, the cluster says where", "< 3 s", Seconds(await placed));
+        _table.Add("the same, with automatic placement", "< 3 s", Seconds(await placed));
         var started = Stopwatch.GetTimestamp();
         trio.Start(leader);
         await trio[leader].Ready.WaitAsync(end);
@@ -138,7 +138,7 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
         var leaders = new LeaderCache(trio.KafkaPort(staying), Topic, enough.Token);
         LeaveProbe[] probes = [.. Enumerable.Range(0, Probes).Select(number => new LeaveProbe(Topic, held[held.Length * number / Probes], leaders))];
         var running = Task.WhenAll(probes.Select(probe => probe.RunAsync(enough.Token)));
-        await Pause.ForAsync(Undisturbed, end);     // they connect, and the code gets warm
+        await Pause.ForAsync(Undisturbed, end);    // the producers connect and warm up
         var quiet = Stopwatch.GetTimestamp();
         await Pause.ForAsync(Undisturbed, end);
         var lateness = Lateness.MeasureAsync(enough.Token);

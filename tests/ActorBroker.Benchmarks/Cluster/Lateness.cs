@@ -2,12 +2,12 @@ using System.Diagnostics;
 
 namespace ActorBroker.Benchmarks.Cluster;
 
-/// <summary>How late a timer of this process is: what clients beside it wait for, too, and no node is to blame.</summary>
+/// <summary>Measures this process's timer delay: the scheduling latency that its clients also suffer, and that no node causes.</summary>
 internal static class Lateness
 {
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Measures until it is told that it is enough.</summary>
+    /// <summary>Measures until cancelled.</summary>
     public static async Task<Latencies> MeasureAsync(CancellationToken end)
     {
         var times = new Latencies(capacity: 10_000);

@@ -3,7 +3,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Benchmarks.Cluster;
 
-/// <summary>Where a topic's partitions are, asked of one node; producers that want to know at the same time share one question.</summary>
+/// <summary>Looks up a topic's partition leaders on one node. Concurrent lookups share a Metadata request.</summary>
 internal sealed class LeaderCache(int port, string topic, CancellationToken end)
 {
     private readonly Lock _lock = new();
@@ -12,8 +12,8 @@ internal sealed class LeaderCache(int port, string topic, CancellationToken end)
     private Task<MetadataResponse>? _asking;
     private Task<MetadataResponse>? _next;
 
-    /// <summary>An answer to a question that is asked from now on.</summary>
-    /// <returns>The leader's id and port; nothing while there is none.</returns>
+    /// <summary>Finds a partition's leader, with a request that is sent after this call.</summary>
+    /// <returns>The leader's ID and port, or null if there is none.</returns>
     public async Task<(int Id, int Port)?> FindAsync(int partition)
     {
         var image = await RefreshAsync();
@@ -30,7 +30,7 @@ internal sealed class LeaderCache(int port, string topic, CancellationToken end)
                 return _asking = _next is { IsCompleted: false } ? _next : AskAsync();
             }
 
-            // The one under way may have been answered before the reason to ask arose.
+            // The request in flight may predate the leader change, so wait for the next one.
             return _next is null or { IsCompleted: true } ? _next = AskAfterAsync(_asking) : _next;
         }
     }

@@ -6,8 +6,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Benchmarks.Cluster;
 
-/// <summary>A producer to one partition: a record every five milliseconds, each when the one before is acknowledged. When the partition
-/// is led elsewhere it asks where, at once.</summary>
+/// <summary>Produces a record to one partition every five milliseconds, with one in flight. After an error, it refreshes the metadata at once.</summary>
 internal sealed class LeaveProbe(string topic, int partition, LeaderCache leaders)
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(5);
@@ -15,8 +14,8 @@ internal sealed class LeaveProbe(string topic, int partition, LeaderCache leader
     private readonly List<Gap> _gaps = [];
 
     /// <summary>What happened between two acknowledgements.</summary>
-    /// <param name="Refused">When the old leader first refused, or was gone; 0: nobody did.</param>
-    /// <param name="Found">When the metadata first named another one; 0: never.</param>
+    /// <param name="Refused">When the old leader first returned an error or was unreachable; 0 if that never happened.</param>
+    /// <param name="Found">When the metadata first showed a new leader; 0 if it never did.</param>
     internal readonly record struct Gap(long Began, long Refused, long Found, long Ended)
     {
         public TimeSpan Length => Stopwatch.GetElapsedTime(Began, Ended);
@@ -24,10 +23,10 @@ internal sealed class LeaveProbe(string topic, int partition, LeaderCache leader
 
     public int Partition => partition;
 
-    /// <summary>Longest wait for an acknowledgement that ended in a time.</summary>
+    /// <summary>The longest wait for an acknowledgement that ended within a time range.</summary>
     public Gap Longest(long from, long to) => _gaps.Where(gap => gap.Ended > from && gap.Ended <= to).MaxBy(gap => gap.Length);
 
-    /// <summary>Longest wait during which the partition's leader became another one.</summary>
+    /// <summary>The longest wait that included a leader change.</summary>
     public Gap LongestMove(long from) => _gaps.Where(gap => gap.Ended > from && gap.Refused != 0).MaxBy(gap => gap.Length);
 
     public async Task RunAsync(CancellationToken end)
@@ -75,7 +74,7 @@ internal sealed class LeaveProbe(string topic, int partition, LeaderCache leader
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // Who was still waiting has waited so long at least.
+            // Record the unfinished wait as a lower bound.
             _gaps.Add(new Gap(began, refused, found, Stopwatch.GetTimestamp()));
         }
         finally

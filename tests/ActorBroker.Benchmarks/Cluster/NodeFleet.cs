@@ -6,7 +6,7 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Benchmarks.Cluster;
 
-/// <summary>Nodes with empty data folders that are each other's seeds. Nothing of them is left afterwards.</summary>
+/// <summary>A temporary cluster of node processes with empty data folders. Disposing it deletes everything.</summary>
 internal sealed class NodeFleet : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorbroker-bench-");
@@ -15,9 +15,9 @@ internal sealed class NodeFleet : IDisposable
     private readonly string[] _settings;
     private readonly string? _logs;
 
-    /// <param name="count">Nodes 1 to this one. They run when they are started.</param>
-    /// <param name="settings">More settings of all nodes, path=value.</param>
-    /// <param name="logs">Folder for what the nodes print; null: it goes with their data.</param>
+    /// <param name="count">The number of nodes, with IDs from 1. They must be started separately.</param>
+    /// <param name="settings">Additional settings for all nodes, as path=value.</param>
+    /// <param name="logs">The folder for the nodes' output; null deletes it with their data.</param>
     public NodeFleet(int count, string[] settings, string? logs)
     {
         (_settings, _logs) = (settings, logs);
@@ -25,10 +25,10 @@ internal sealed class NodeFleet : IDisposable
         _seedPorts = [.. _places.Values.Select(place => place.AkkaPort)];
     }
 
-    /// <summary>Those that belong to it, from the lowest id on.</summary>
+    /// <summary>The node IDs, in ascending order.</summary>
     public int[] Ids => [.. _places.Keys.Order()];
 
-    /// <param name="id">From 1.</param>
+    /// <param name="id">Starts at 1.</param>
     public NodeProcess this[int id] => _places[id].Process ?? throw new InvalidOperationException($"node {id} does not run");
 
     public int KafkaPort(int id) => _places[id].KafkaPort;
@@ -36,7 +36,7 @@ internal sealed class NodeFleet : IDisposable
     /// <summary>A node that is not one of these.</summary>
     public int Other(params int[] ids) => _places.Keys.Order().First(id => !ids.Contains(id));
 
-    /// <summary>Starts all and waits until all serve.</summary>
+    /// <summary>Starts all nodes and waits until they are ready.</summary>
     public async Task StartAsync(CancellationToken end)
     {
         foreach (var id in Ids)
@@ -47,7 +47,7 @@ internal sealed class NodeFleet : IDisposable
         await Task.WhenAll(Ids.Select(id => this[id].Ready)).WaitAsync(end);
     }
 
-    /// <summary>Starts a node, again if it has run before.</summary>
+    /// <summary>Starts or restarts a node.</summary>
     public void Start(int id)
     {
         var place = _places[id];
@@ -61,7 +61,7 @@ internal sealed class NodeFleet : IDisposable
         place.Process = new NodeProcess(arguments, Path.Combine(_logs ?? _folder.FullName, $"node-{Text(id)}.log"));
     }
 
-    /// <summary>Kills a node (kill -9) and deletes all that it has.</summary>
+    /// <summary>Kills a node (kill -9) and deletes its data.</summary>
     public async Task LoseAsync(int id, CancellationToken end)
     {
         await this[id].KillAsync(end);
@@ -70,14 +70,14 @@ internal sealed class NodeFleet : IDisposable
         Directory.Delete(DataOf(id), recursive: true);
     }
 
-    /// <summary>Starts one more node, with an id that none has had.</summary>
+    /// <summary>Adds and starts a node with an unused ID.</summary>
     public void StartNew(int id)
     {
         _places.Add(id, new Place());
         Start(id);
     }
 
-    /// <summary>Watches for a time what each node takes of one core: 0 to the number of cores, in the order of <see cref="Ids"/>.</summary>
+    /// <summary>Measures each node's CPU use over a period, in cores, in the order of <see cref="Ids"/>.</summary>
     public async Task<double[]> CpuAsync(TimeSpan time, CancellationToken end)
     {
         var nodes = Ids.Select(id => (Process: this[id], Before: this[id].Cpu)).ToArray();
@@ -87,15 +87,15 @@ internal sealed class NodeFleet : IDisposable
         return [.. nodes.Select(node => (node.Process.Cpu - node.Before) / took)];
     }
 
-    /// <summary>All topics, or one, as a node knows them.</summary>
+    /// <summary>A node's metadata for one topic, or for all.</summary>
     public Task<MetadataResponse> MetadataAsync(int id, string? topic, CancellationToken end) =>
         KafkaClient.AskOnceAsync<MetadataResponse>(KafkaPort(id), AboutTopic(topic), end);
 
     public static MetadataRequest AboutTopic(string? topic) =>
         new() { Topics = topic is null ? null : [new() { Name = topic }], AllowAutoTopicCreation = false };
 
-    /// <summary>Creates a topic through a node, and tries again until somebody has.</summary>
-    /// <param name="on">The node that is to hold its only partition; null: the cluster says where.</param>
+    /// <summary>Creates a topic through a node, and retries until it exists.</summary>
+    /// <param name="on">The node for its only partition; null lets the cluster choose.</param>
     public async Task CreateTopicAsync(int id, string name, int partitions, CancellationToken end, int? on = null, short replicas = 1)
     {
         var topic = on is { } node
@@ -114,7 +114,7 @@ internal sealed class NodeFleet : IDisposable
         }
     }
 
-    /// <summary>Waits until a node knows a leader that is there for each partition of a topic.</summary>
+    /// <summary>Waits until a node's metadata shows a leader for every partition of a topic.</summary>
     public async Task OnlineAsync(int id, string topic, int partitions, CancellationToken end)
     {
         while (await OfflineAsync(id, topic, partitions, end) > 0)

@@ -10,7 +10,7 @@ internal sealed class NodeProcess : IDisposable
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly StreamWriter _log;
 
-    /// <param name="log">Everything that the process prints goes to the end of this file.</param>
+    /// <param name="log">The file to which the process's output is appended.</param>
     public NodeProcess(IEnumerable<string> arguments, string log)
     {
         _log = new StreamWriter(log, append: true) { AutoFlush = true };
@@ -22,7 +22,7 @@ internal sealed class NodeProcess : IDisposable
             EnableRaisingEvents = true,
         };
 
-        // A process that is killed would leave its files for debuggers behind.
+        // A killed process would leave its diagnostics files behind.
         _process.StartInfo.Environment["DOTNET_EnableDiagnostics"] = "0";
         _process.OutputDataReceived += (_, line) => Printed(line.Data);
         _process.ErrorDataReceived += (_, line) => Printed(line.Data);
@@ -32,7 +32,7 @@ internal sealed class NodeProcess : IDisposable
         _ = FailWhenEndedAsync(log);
     }
 
-    /// <summary>Ends when the node says that it serves.</summary>
+    /// <summary>Completes when the node reports that it is ready.</summary>
     public Task Ready => _ready.Task;
 
     /// <summary>User and system time since the process began.</summary>
@@ -54,7 +54,7 @@ internal sealed class NodeProcess : IDisposable
         }
     }
 
-    /// <summary>Since the process began.</summary>
+    /// <summary>The peak since the process started.</summary>
     public long ResidentBytesMax
     {
         get
@@ -64,7 +64,7 @@ internal sealed class NodeProcess : IDisposable
         }
     }
 
-    /// <summary>On Linux.</summary>
+    /// <summary>Linux only.</summary>
     public int OpenFiles => Directory.GetFileSystemEntries($"/proc/{_process.Id.ToString(CultureInfo.InvariantCulture)}/fd").Length;
 
     public async Task KillAsync(CancellationToken end)
@@ -73,7 +73,7 @@ internal sealed class NodeProcess : IDisposable
         await _process.WaitForExitAsync(end);
     }
 
-    /// <summary>Asks it to end, as an operator does, and waits.</summary>
+    /// <summary>Sends SIGTERM and waits for the exit.</summary>
     public async Task TerminateAsync(CancellationToken end)
     {
         await Peer.RunAsync("kill", "-TERM", _process.Id.ToString(CultureInfo.InvariantCulture));
@@ -94,7 +94,7 @@ internal sealed class NodeProcess : IDisposable
 
     private async Task FailWhenEndedAsync(string log)
     {
-        // Not the event of its exit: that may come before its last lines are read.
+        // The Exited event is not used, because it may be raised before the last lines are read.
         await _process.WaitForExitAsync();
         if (!_ready.Task.IsCompleted)
         {

@@ -1,6 +1,6 @@
 namespace ActorBroker.Benchmarks.Cluster;
 
-/// <summary>Time that is part of what is measured.</summary>
+/// <summary>A real-time delay that is part of a benchmark.</summary>
 internal static class Pause
 {
     public static async Task ForAsync(TimeSpan time, CancellationToken end)

@@ -1,11 +1,11 @@
 namespace ActorBroker.Benchmarks.Cluster;
 
-/// <summary>What was measured, beside what it should be: each line as it comes, and all as a table in the end.</summary>
+/// <summary>Results and their goals. Each is printed when it is added, and all as a table at the end.</summary>
 internal sealed class ResultTable
 {
     private readonly List<(string What, string Goal, string Result)> _rows = [];
 
-    /// <param name="goal">"": there is none.</param>
+    /// <param name="goal">Empty if there is none.</param>
     public void Add(string what, string goal, string result)
     {
         _rows.Add((what, goal, result));

@@ -11,7 +11,7 @@ using Akka.Configuration;
 
 namespace ActorBroker.Benchmarks.Delays;
 
-/// <summary>What records cost that wait in one partition of a node, and how late a consumer gets others that are due meanwhile.</summary>
+/// <summary>The cost of delayed records in one partition, and the delivery lag of records that become due in the meantime.</summary>
 internal static class DelayBenchmark
 {
     private const string Topic = "bench";
@@ -30,7 +30,7 @@ internal static class DelayBenchmark
         var random = new Random(1);
         long InDays() => NowMs() + random.NextInt64(3_600_000, 6 * 86_400_000L);
 
-        // The first tenth has the node take what it needs for any load.
+        // The first tenth makes the node allocate its baseline memory.
         await SendAsync(client, waiting / 10, InDays);
         Console.WriteLine($"  {waiting / 10:N0} records of {ValueBytes} B wait: the node has {Megabytes(node)} MB");
         var (watch, cpu, rest) = (Stopwatch.StartNew(), Cpu(node), waiting - (waiting / 10));
@@ -38,10 +38,10 @@ internal static class DelayBenchmark
         var taken = rest / watch.Elapsed.TotalSeconds;
         Console.WriteLine($"  {waiting:N0} wait: {Megabytes(node)} MB; taken at {taken:N0} /s, for {(Cpu(node) - cpu).TotalMicroseconds / rest:0.0} µs of its CPU each");
 
-        // The first run includes the compilation of what releases and reads.
+        // The first run includes the JIT compilation of the release and read paths.
         for (var run = 0; run < Runs; run++)
         {
-            // Due in another order than they are written, so that each is read alone.
+            // The due times are shuffled, so that each record needs a separate read.
             var count = rate * Seconds;
             var firstMs = NowMs() + 2000 + (long)(2000.0 * count / taken);
             var reading = ReadAsync(client, count);

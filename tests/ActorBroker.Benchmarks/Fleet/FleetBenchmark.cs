@@ -8,8 +8,7 @@ using Akka.Configuration;
 
 namespace ActorBroker.Benchmarks.Fleet;
 
-/// <summary>Many nodes as processes, with three replicas of each of many partitions, under a steady load: what applications notice while a node is lost
-/// and replaced, and while all are restarted one after the other.</summary>
+/// <summary>Many node processes with many partitions of three replicas, under a steady load. Measures what clients experience during the loss and replacement of a node, and during a rolling restart.</summary>
 internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
 {
     private const int Replicas = 3;
@@ -21,18 +20,18 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Failover = TimeSpan.FromSeconds(2);
-    /// <summary>Of whoever operates the nodes. Applications have the client's defaults.</summary>
+    /// <summary>The timeout of the admin client. The producers and the consumer use the client's defaults.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500);
 
     private readonly ResultTable _table = new();
     private readonly List<string> _phases = [];
 
-    /// <param name="Partitions">Of both topics together: one for the load, one for single records.</param>
-    /// <param name="Megabytes">A second.</param>
-    /// <param name="Time">Of the load before anything happens to a node.</param>
-    /// <param name="Settings">More settings of all nodes, path=value.</param>
-    /// <param name="Logs">Folder for what the nodes print; null: it goes with their data.</param>
+    /// <param name="Partitions">The total of both topics: one for the load, and one for single records.</param>
+    /// <param name="Megabytes">The load in MB/s.</param>
+    /// <param name="Time">The duration of the load before the first fault.</param>
+    /// <param name="Settings">Additional settings for all nodes, as path=value.</param>
+    /// <param name="Logs">The folder for the nodes' output; null deletes it with their data.</param>
     internal sealed record Plan(int Nodes, int Partitions, double Megabytes, TimeSpan Time, string[] Settings, string? Logs);
 
     public static async Task<int> RunAsync(string[] args)
@@ -60,7 +59,7 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
         int Number(string name, int otherwise) => options[name].LastOrDefault() is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : otherwise;
     }
 
-    /// <returns>No application has seen an error, and every acknowledged record is there.</returns>
+    /// <returns>Whether no client saw an error, and no acknowledged record was lost.</returns>
     private async Task<bool> MeasureAsync(CancellationToken end)
     {
         using var fleet = new NodeFleet(plan.Nodes, plan.Settings, plan.Logs);
@@ -117,7 +116,7 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
             _table.Add($"CPU of all nodes under load, in cores; {LoadAverage()}", "", $"{shares.Sum():N2}");
         });
 
-        // The hardest one to lose.
+        // Losing the metadata leader is the hardest case.
         var lost = (await admin.DescribeClusterAsync(ct: end)).Controller.Value;
         await PhaseAsync($"a node is killed: the first {Failover.TotalSeconds:N0} s", writers, async () =>
         {
@@ -203,7 +202,7 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
             Print(writer.Errors);
         }
 
-        _table.Add($"errors that a group's reader saw, of {follower.Count.Read:N0} records ({follower.Count.Repeated:N0} came again); lost", "0; 0", $"{follower.Errors.Values.Sum():N0}; {follower.Count.Lost:N0}");
+        _table.Add($"errors that a group's reader saw, of {follower.Count.Read:N0} records ({follower.Count.Repeated:N0} duplicates); lost", "0; 0", $"{follower.Errors.Values.Sum():N0}; {follower.Count.Lost:N0}");
         Print(follower.Errors);
         return isGood && follower is { Errors.Count: 0, Count.Lost: 0 };
     }
@@ -238,7 +237,7 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
         Console.WriteLine();
         Console.WriteLine("Acknowledged after (p50, p99, max):");
         Console.WriteLine();
-        Console.WriteLine("| phase | time | written | batches | single records | beside it, a timer is late | load of the machine |");
+        Console.WriteLine("| phase | time | written | batches | single records | local timer delay | load of the machine |");
         Console.WriteLine("| --- | --- | --- | --- | --- | --- | --- |");
         _phases.ForEach(Console.WriteLine);
     }
@@ -254,6 +253,6 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
 
     private static string Seconds(TimeSpan time) => $"{time.TotalSeconds:N1} s";
 
-    /// <summary>Processes that run or want to, of everybody on this machine, in the last minute. On Linux.</summary>
+    /// <summary>The machine's one-minute load average. Linux only.</summary>
     private static string LoadAverage() => File.Exists("/proc/loadavg") ? $"load {File.ReadAllText("/proc/loadavg").Split(' ')[0]}" : "";
 }

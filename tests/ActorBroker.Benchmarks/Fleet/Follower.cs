@@ -2,7 +2,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Benchmarks.Fleet;
 
-/// <summary>An application that reads, as a group's only member, what another one writes.</summary>
+/// <summary>Consumes a writer's records as the only member of a group.</summary>
 internal sealed class Follower(BrokerClient client, PacedWriter writer)
 {
     private static readonly TimeSpan Afterwards = TimeSpan.FromSeconds(10);
@@ -12,7 +12,7 @@ internal sealed class Follower(BrokerClient client, PacedWriter writer)
     /// <summary>How often each error was seen.</summary>
     public Dictionary<string, int> Errors { get; } = [];
 
-    /// <summary>Reads until the writer has had enough and all that it has written should be here.</summary>
+    /// <summary>Consumes until the writer has stopped, plus enough time for its last records to arrive.</summary>
     public async Task RunAsync(CancellationToken enough)
     {
         using var end = new CancellationTokenSource();
@@ -45,7 +45,7 @@ internal sealed class Follower(BrokerClient client, PacedWriter writer)
         }
         catch (OperationCanceledException)
         {
-            // The end.
+            // A normal shutdown.
         }
     }
 }

@@ -4,13 +4,12 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Benchmarks.Fleet;
 
-/// <summary>An application that writes numbered records at a steady rate: a run of them to one partition, the next run to the next one. It notes
-/// how long each run has waited for its last acknowledgement, and every error that it sees.</summary>
-/// <param name="runRecords">Records of a run. They are sent in one go, so that they can travel as one batch.</param>
-/// <param name="recordBytes">Of each record's value: at least 8, for its number.</param>
+/// <summary>Produces numbered records at a steady rate, in runs that go to the partitions round-robin. It records each run's latency until its last acknowledgement, and every error.</summary>
+/// <param name="runRecords">The records per run. They are sent together, so that they can form one batch.</param>
+/// <param name="recordBytes">The size of each value; at least 8, for its number.</param>
 internal sealed class PacedWriter(Producer<byte[], byte[]> producer, string topic, int partitions, double runsPerSecond, int runRecords, int recordBytes)
 {
-    /// <summary>As any application, it waits when so many runs are unanswered.</summary>
+    /// <summary>The maximum number of runs in flight.</summary>
     private const int UnansweredMax = 500;
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(5);
 
@@ -21,13 +20,13 @@ internal sealed class PacedWriter(Producer<byte[], byte[]> producer, string topi
 
     public string Topic => topic;
 
-    /// <summary>Records that were given to each partition; their numbers begin with 0.</summary>
+    /// <summary>The number of records sent to each partition. They are numbered from 0.</summary>
     public IReadOnlyList<long> Written => _written;
 
     /// <summary>How often each error was seen.</summary>
     public Dictionary<string, int> Errors { get; } = [];
 
-    /// <summary>The application was told that this record is not written, or perhaps not.</summary>
+    /// <summary>Whether sending this record failed, so that it may not have been written.</summary>
     public bool HasFailed(int partition, long number)
     {
         lock (_lock)
@@ -36,7 +35,7 @@ internal sealed class PacedWriter(Producer<byte[], byte[]> producer, string topi
         }
     }
 
-    /// <summary>What the runs have waited whose last answer came in a time.</summary>
+    /// <summary>The latencies of the runs that completed within a time range.</summary>
     public Latencies Waits(long from, long to)
     {
         lock (_lock)
@@ -54,7 +53,7 @@ internal sealed class PacedWriter(Producer<byte[], byte[]> producer, string topi
         }
     }
 
-    /// <summary>Writes until it is told that it is enough, and waits for all answers.</summary>
+    /// <summary>Produces until cancelled, and then waits for all acknowledgements.</summary>
     public async Task RunAsync(CancellationToken enough)
     {
         using var room = new SemaphoreSlim(UnansweredMax);

@@ -2,18 +2,18 @@ using System.Buffers.Binary;
 
 namespace ActorBroker.Benchmarks.Fleet;
 
-/// <summary>Compares what a reader gets with what a writer has written: each number once, in order.</summary>
+/// <summary>Checks that a consumer receives each of a writer's records once and in order.</summary>
 internal sealed class RecordCount(PacedWriter writer)
 {
     private readonly long[] _next = new long[writer.Written.Count];
 
-    /// <summary>Records that came for the first time.</summary>
+    /// <summary>The number of records received for the first time.</summary>
     public long Read { get; private set; }
 
-    /// <summary>Acknowledged records in whose place others came.</summary>
+    /// <summary>The number of acknowledged records that were skipped.</summary>
     public long Lost { get; private set; }
 
-    /// <summary>Records that came again, or too late.</summary>
+    /// <summary>The number of duplicate or out-of-order records.</summary>
     public long Repeated { get; private set; }
 
     public void Take(int partition, ReadOnlySpan<byte> value)
@@ -30,7 +30,7 @@ internal sealed class RecordCount(PacedWriter writer)
         _next[partition] = number + 1;
     }
 
-    /// <summary>Nothing more comes: what has not come by now is lost.</summary>
+    /// <summary>Counts all records not yet received as lost.</summary>
     public void End()
     {
         for (var partition = 0; partition < _next.Length; partition++)

@@ -2,16 +2,16 @@ using ActorBroker.Kafka;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>What an error in an answer means here, where no disk fails and nobody is without a right.</summary>
+/// <summary>Classifies response errors in this test, in which no disk fails and no authorization is denied.</summary>
 internal static class Answers
 {
-    /// <summary>The node is starting: a client asks again.</summary>
+    /// <summary>Whether the error is expected while the node starts, so that the client should retry.</summary>
     public static bool IsPassing(short error) => (ErrorCode)error is
         ErrorCode.UnknownTopicOrPartition or ErrorCode.LeaderNotAvailable or ErrorCode.NotLeaderOrFollower or ErrorCode.RequestTimedOut
         or ErrorCode.CoordinatorLoadInProgress or ErrorCode.CoordinatorNotAvailable or ErrorCode.NotCoordinator or ErrorCode.NotController;
 
-    /// <exception cref="IOException">The client has to begin anew.</exception>
-    /// <exception cref="PromiseBrokenException">No node may answer this here.</exception>
+    /// <exception cref="IOException">The error is transient, and the client must reconnect.</exception>
+    /// <exception cref="PromiseBrokenException">The error must never occur in this test.</exception>
     public static void Demand(short error, string what)
     {
         if (IsPassing(error))
@@ -21,7 +21,7 @@ internal static class Answers
 
         if (error != 0)
         {
-            throw new PromiseBrokenException($"{what} was answered with {(ErrorCode)error}");
+            throw new PromiseBrokenException($"{what} failed with {(ErrorCode)error}");
         }
     }
 }

@@ -2,7 +2,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>Reads a partition for a group: goes on where the group has committed, and commits what it has read.</summary>
+/// <summary>Consumes a partition for a group: resumes from the committed offset, and commits after each fetch.</summary>
 internal sealed class GroupReader(int port, string group, PartitionLedger ledger) : Worker(port)
 {
     private const int WaitMs = 100;
@@ -10,13 +10,13 @@ internal sealed class GroupReader(int port, string group, PartitionLedger ledger
     private long _acknowledged = None;
     private long _wanted = None;
 
-    /// <summary>Commits that were acknowledged.</summary>
+    /// <summary>The number of acknowledged commits.</summary>
     public int Commits { get; private set; }
 
     protected override async Task TalkAsync(KafkaClient client, CancellationToken end)
     {
         var coordinator = await client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { CoordinatorKeys = [group] }, end);
-        Answers.Demand(coordinator.Coordinators[0].ErrorCode, $"the search for the coordinator of {group}");
+        Answers.Demand(coordinator.Coordinators[0].ErrorCode, $"FindCoordinator for {group}");
         var committed = await CommittedAsync(client, end);
         if (committed < _acknowledged || committed > _wanted)
         {
@@ -45,9 +45,9 @@ internal sealed class GroupReader(int port, string group, PartitionLedger ledger
             Groups = [new() { GroupId = group, Topics = [new() { Name = ledger.Partition.Topic, PartitionIndexes = [ledger.Partition.Partition] }] }],
         };
         var answer = (await client.AskAsync<OffsetFetchResponse>(request, end)).Groups[0];
-        Answers.Demand(answer.ErrorCode, $"{group}: the search for its offset");
+        Answers.Demand(answer.ErrorCode, $"{group}: OffsetFetch");
         var found = answer.Topics[0].Partitions[0];
-        Answers.Demand(found.ErrorCode, $"{group}: the search for its offset in {ledger.Partition}");
+        Answers.Demand(found.ErrorCode, $"{group}: OffsetFetch in {ledger.Partition}");
         return found.CommittedOffset;
     }
 

@@ -6,10 +6,9 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>Kills a node (kill -9) under load again and again. What it has acknowledged must be there afterwards, once, where it said, and
-/// nobody who reads may ever see a gap, an offset twice, or something that goes away again.</summary>
-/// <param name="folder">For the node's data and log; it stays.</param>
-/// <param name="output">What happens, a line each.</param>
+/// <summary>Repeatedly kills a node (kill -9) under load. Every acknowledged record must survive, once and at its offset. No consumer may see a gap, a repeated offset, or a record that later disappears.</summary>
+/// <param name="folder">The folder for the node's data and log, which is not deleted.</param>
+/// <param name="output">Receives progress messages.</param>
 internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) : IDisposable
 {
     private static readonly TimeSpan StopMax = TimeSpan.FromMinutes(1);
@@ -21,7 +20,7 @@ internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) 
     private int _kills;
     private long _compared;
 
-    /// <exception cref="PromiseBrokenException">The broker did what it must never do; the message says what.</exception>
+    /// <exception cref="PromiseBrokenException">The broker violated the guarantee that the message names.</exception>
     public async Task RunAsync(CancellationToken end)
     {
         await StartAsync(end);
@@ -114,7 +113,7 @@ internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) 
 
     private Task StopAsync(CancellationToken end) => _node!.TerminateAsync(end).WaitAsync(StopMax, end);
 
-    /// <summary>Reads all that is there. A node that has just started may have to be asked again.</summary>
+    /// <summary>Checks all logs against their ledgers. Retries, because the node may have just started.</summary>
     private async Task CompareAsync(Load load, CancellationToken end)
     {
         long? failedAt = null;
@@ -135,7 +134,7 @@ internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) 
                 failedAt ??= Stopwatch.GetTimestamp();
                 if (Stopwatch.GetElapsedTime(failedAt.Value) > plan.StartMax)
                 {
-                    throw new PromiseBrokenException(Text($"after kill {_kills} nobody can read all that is there for {plan.StartMax.TotalSeconds:N0} s: {cause.Message}"));
+                    throw new PromiseBrokenException(Text($"after kill {_kills} the logs could not be read for {plan.StartMax.TotalSeconds:N0} s: {cause.Message}"));
                 }
 
                 await Pause.ForAsync(plan.ServedMin, end);

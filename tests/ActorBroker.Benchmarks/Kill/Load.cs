@@ -4,10 +4,10 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>Everybody who uses the node while it is killed: producers, readers, a group, and those who create and delete.</summary>
+/// <summary>All clients of the soak test: producers, consumers, groups, and admin clients that create and delete.</summary>
 internal sealed class Load
 {
-    /// <summary>Segments, so that they roll and go all the time.</summary>
+    /// <summary>Small, so that segments constantly roll and are deleted.</summary>
     public const int SegmentBytes = 1 << 20;
 
     private const long RetentionBytes = 4 << 20;
@@ -52,7 +52,7 @@ internal sealed class Load
         }
     }
 
-    /// <summary>Works until it is told to end, or until the first of them finds a broken promise.</summary>
+    /// <summary>Runs until cancelled, or until a client detects a violation.</summary>
     public async Task RunAsync(CancellationToken end)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(end);

@@ -5,11 +5,11 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>Sends numbered records to one partition and notes which of them were acknowledged, and where.</summary>
-/// <param name="givenIds">Producer ids that the broker has given out so far, to anyone.</param>
+/// <summary>Sends numbered records to one partition, and records the offsets of the acknowledged ones.</summary>
+/// <param name="givenIds">The producer IDs that the broker has issued so far, to any producer.</param>
 internal sealed class LoadProducer(int port, int number, PartitionLedger ledger, LoadShape shape, ConcurrentDictionary<long, int> givenIds, int seed) : Worker(port)
 {
-    /// <summary>After so many batches an idempotent producer asks for a new id, as one does that was started again.</summary>
+    /// <summary>After this many batches an idempotent producer requests a new ID, as if it had restarted.</summary>
     private const int BatchesPerId = 2_000;
 
     private readonly Random _random = new(seed);
@@ -28,7 +28,7 @@ internal sealed class LoadProducer(int port, int number, PartitionLedger ledger,
         }
         else
         {
-            _unanswered.Clear();    // they are there or not: nobody knows, and nobody may send them again
+            _unanswered.Clear();    // their outcome is unknown, and a retry could duplicate them
         }
 
         while (!end.IsCancellationRequested)
@@ -111,7 +111,7 @@ internal sealed class LoadProducer(int port, int number, PartitionLedger ledger,
         return new Sent(frame, records);
     }
 
-    /// <summary>Takes the oldest answer. What an idempotent producer is not told to be there stays to be repeated.</summary>
+    /// <summary>Receives the oldest response. An idempotent producer keeps an unacknowledged batch for a retry.</summary>
     private async Task ReceiveAsync(KafkaClient client, CancellationToken end)
     {
         var answer = KafkaClient.Decode<ProduceResponse>(ApiKey.Produce, await client.ReceiveAsync(end)).Responses[0].PartitionResponses[0];

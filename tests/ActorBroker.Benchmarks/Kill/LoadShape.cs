@@ -1,10 +1,10 @@
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>How a producer of the load works.</summary>
-/// <param name="IsIdempotent">It repeats what was not answered, with its sequence numbers; another one goes on with new records.</param>
+/// <summary>The workload of one producer.</summary>
+/// <param name="IsIdempotent">Whether it retries unacknowledged batches with their sequence numbers. Otherwise it continues with new records.</param>
 /// <param name="RecordsMax">Records of a batch, at most.</param>
 /// <param name="BytesMax">Bytes of a record, at most.</param>
-/// <param name="Depth">Requests under way, at most; five is what a broker remembers of an idempotent producer.</param>
+/// <param name="Depth">The maximum number of requests in flight. A broker tracks five batches of an idempotent producer.</param>
 /// <param name="Pause">Time between two batches.</param>
 internal sealed record LoadShape(bool IsIdempotent, short Acks, int RecordsMax, int BytesMax, int Depth, TimeSpan Pause)
 {

@@ -1,11 +1,11 @@
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>Reads a whole partition and compares it with everything that the broker has said about it so far.</summary>
+/// <summary>Reads a whole partition and checks it against its ledger.</summary>
 internal static class LogCheck
 {
-    /// <returns>Records that are there.</returns>
-    /// <exception cref="PromiseBrokenException">Something that was acknowledged or read is not there, or something else is.</exception>
+    /// <returns>The number of records in the log.</returns>
+    /// <exception cref="PromiseBrokenException">A record that was acknowledged or read is missing or has changed.</exception>
     public static async Task<long> RunAsync(KafkaClient client, PartitionLedger ledger, CancellationToken end)
     {
         var known = ledger.End;

@@ -1,7 +1,7 @@
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>Follows one partition, from its first record on, waiting for more where it ends.</summary>
+/// <summary>Consumes one partition from its start, with long polling.</summary>
 internal sealed class LogReader(int port, PartitionLedger ledger) : Worker(port)
 {
     private const int WaitMs = 500;

@@ -2,8 +2,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>What the broker has said about one partition: which record has which offset. It may never say anything else again.</summary>
-/// <remarks>Any thread.</remarks>
+/// <summary>The offset of each record in one partition, as acknowledged or served by the broker. The broker must never contradict it.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class PartitionLedger(TopicPartition partition)
 {
     private readonly Lock _lock = new();
@@ -17,10 +17,10 @@ internal sealed class PartitionLedger(TopicPartition partition)
 
     public TopicPartition Partition { get; } = partition;
 
-    /// <summary>Its oldest records may go at any time, as by retention.</summary>
+    /// <summary>Whether retention may delete the oldest records at any time.</summary>
     public bool IsTrimmed { get; init; }
 
-    /// <summary>Behind the last record that was acknowledged or read.</summary>
+    /// <summary>The offset after the last record that was acknowledged or read.</summary>
     public long End
     {
         get
@@ -34,7 +34,7 @@ internal sealed class PartitionLedger(TopicPartition partition)
 
     public long Acknowledged => Interlocked.Read(ref _acknowledged);
 
-    /// <summary>Records that consumers got, each as often as it was got.</summary>
+    /// <summary>The number of records consumed, counting repeated reads.</summary>
     public long Read => Interlocked.Read(ref _read);
 
     /// <summary>The broker has acknowledged these records, the first at this offset.</summary>
@@ -61,7 +61,7 @@ internal sealed class PartitionLedger(TopicPartition partition)
         Interlocked.Increment(ref _read);
     }
 
-    /// <summary>The broker is going to be asked to delete what is before an offset: from now on it may be gone.</summary>
+    /// <summary>Call before a DeleteRecords request. From then on, the records before the offset may be missing.</summary>
     public void NoteDeletionWanted(long before)
     {
         lock (_lock)
@@ -70,7 +70,7 @@ internal sealed class PartitionLedger(TopicPartition partition)
         }
     }
 
-    /// <summary>Where the log was last found to begin.</summary>
+    /// <summary>The highest log start offset seen.</summary>
     public long Start
     {
         get
@@ -82,8 +82,8 @@ internal sealed class PartitionLedger(TopicPartition partition)
         }
     }
 
-    /// <summary>The log has been found to begin here: it may not begin earlier again.</summary>
-    /// <param name="before"><see cref="Start"/> from before the broker was asked; others may have asked meanwhile.</param>
+    /// <summary>Records a log start offset, which must never decrease.</summary>
+    /// <param name="before"><see cref="Start"/> from before the request, because other clients may have seen a later one since.</param>
     public void NoteStart(long start, long before)
     {
         lock (_lock)
@@ -95,7 +95,7 @@ internal sealed class PartitionLedger(TopicPartition partition)
 
             if (!IsTrimmed && start > _startMax)
             {
-                throw new PromiseBrokenException($"{Partition}: the log begins at {start}, and nobody has asked to delete anything from {_startMax} on");
+                throw new PromiseBrokenException($"{Partition}: the log begins at {start}, but no deletion was requested from {_startMax} on");
             }
 
             _start = Math.Max(_start, start);

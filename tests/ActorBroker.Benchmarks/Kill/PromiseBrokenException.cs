@@ -1,4 +1,4 @@
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>The broker did what it must never do.</summary>
+/// <summary>The broker violated one of its guarantees.</summary>
 internal sealed class PromiseBrokenException(string message) : Exception(message);

@@ -4,12 +4,12 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>What readers ask of a node.</summary>
+/// <summary>The requests that the consumers send.</summary>
 internal static class Questions
 {
     private const int BytesMax = 4 << 20;
 
-    /// <returns>Null: the offset is out of the log's range.</returns>
+    /// <returns>Null if the offset is out of range.</returns>
     public static async Task<FetchResponse.PartitionData?> FetchAsync(this KafkaClient client, TopicPartition partition, long from, int waitMs, CancellationToken end)
     {
         var answer = await client.AskAsync<FetchResponse>(
@@ -32,7 +32,7 @@ internal static class Questions
         return found;
     }
 
-    /// <summary>Where the log begins.</summary>
+    /// <summary>Returns the log start offset.</summary>
     public static async Task<long> FindStartAsync(this KafkaClient client, TopicPartition partition, CancellationToken end)
     {
         const long Earliest = -2;
@@ -44,7 +44,7 @@ internal static class Questions
             },
             end);
         var found = answer.Topics[0].Partitions[0];
-        Answers.Demand(found.ErrorCode, $"{partition}: the search for its start");
+        Answers.Demand(found.ErrorCode, $"{partition}: ListOffsets");
         return found.Offset;
     }
 }

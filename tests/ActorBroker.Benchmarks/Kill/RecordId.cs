@@ -2,13 +2,13 @@ using System.Buffers.Binary;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>A record of the load: the number that its producer gave it. No producer gives a number twice.</summary>
+/// <summary>Identifies a record by its producer and a number that the producer never reuses.</summary>
 internal readonly record struct RecordId(int Producer, long Number)
 {
     private const int HeadBytes = sizeof(int) + sizeof(long);
 
-    /// <summary>The record's value: it says which record it is, and the rest follows from that.</summary>
-    /// <param name="bytes">At least so large as what identifies it.</param>
+    /// <summary>The record's value: its ID, followed by pseudo-random bytes derived from the ID.</summary>
+    /// <param name="bytes">The size, which is raised to fit the ID.</param>
     public byte[] ToValue(int bytes)
     {
         var value = new byte[Math.Max(bytes, HeadBytes)];
@@ -18,7 +18,7 @@ internal readonly record struct RecordId(int Producer, long Number)
         return value;
     }
 
-    /// <returns>Null: these are not the bytes of any record of the load.</returns>
+    /// <returns>Null if the bytes are not a valid value.</returns>
     public static RecordId? Of(ReadOnlySpan<byte> value)
     {
         if (value.Length < HeadBytes)

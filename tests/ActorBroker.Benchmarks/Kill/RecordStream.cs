@@ -3,7 +3,7 @@ using Record = ActorBroker.Log.Record;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>What one reader gets of a partition: every offset once, in order, and each producer's records in their order.</summary>
+/// <summary>Checks what one consumer receives from a partition: every offset once and in order, and each producer's records in order.</summary>
 internal sealed class RecordStream(PartitionLedger ledger, long from)
 {
     private readonly Dictionary<int, long> _lastOf = [];
@@ -12,14 +12,14 @@ internal sealed class RecordStream(PartitionLedger ledger, long from)
     /// <summary>The offset to fetch from.</summary>
     public long Next { get; private set; } = from;
 
-    /// <summary>Goes on at the log's start, since the log no longer has what would follow.</summary>
+    /// <summary>Continues at the log start, because the next records were deleted.</summary>
     public void SkipTo(long start)
     {
-        Demand(start > Next, $"offset {Next} is out of range, and the log begins at {start}: what a reader has seen is gone from its end");
+        Demand(start > Next, $"offset {Next} is out of range, and the log begins at {start}: records that a consumer has seen were lost from its end");
         (_from, Next) = (start, start);
     }
 
-    /// <summary>Takes what a fetch from <see cref="Next"/> has brought.</summary>
+    /// <summary>Checks the result of a fetch from <see cref="Next"/>.</summary>
     public void Take(ReadOnlySpan<byte> bytes)
     {
         var batches = new BatchSequence(bytes, int.MaxValue);
@@ -28,7 +28,7 @@ internal sealed class RecordStream(PartitionLedger ledger, long from)
             using var records = new RecordReader(batches.Current);
             while (records.MoveNext())
             {
-                // A batch is sent whole, also when only its end was asked for.
+                // The broker sends whole batches, even if the fetch offset is in the middle of one.
                 if (records.Current.Offset.Value >= _from)
                 {
                     Take(records.Current);
@@ -44,7 +44,7 @@ internal sealed class RecordStream(PartitionLedger ledger, long from)
     private void Take(Record record)
     {
         var offset = record.Offset.Value;
-        var id = RecordId.Of(record.Value.Span) ?? throw Broken($"nobody has sent what is at offset {offset}");
+        var id = RecordId.Of(record.Value.Span) ?? throw Broken($"no producer sent the record at offset {offset}");
         Demand(offset == Next, $"offset {offset} came where {Next} must follow");
         var last = _lastOf.GetValueOrDefault(id.Producer, -1);
         Demand(id.Number > last, $"{id}, at {offset}, comes after record {last} of that producer");

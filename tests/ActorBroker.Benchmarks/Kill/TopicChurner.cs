@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>Creates a topic, fills it, deletes it and creates it again under the same name, which must be empty then.</summary>
+/// <summary>Repeatedly creates, fills and deletes a topic of the same name, which must be empty after each creation.</summary>
 internal sealed class TopicChurner(int port, int number, string name, int seed) : Worker(port)
 {
     private const int PartitionsMax = 4;
@@ -15,7 +15,7 @@ internal sealed class TopicChurner(int port, int number, string name, int seed) 
     private PartitionLedger? _ledger;
     private long _nextNumber;
 
-    /// <summary>Topics that were created and acknowledged.</summary>
+    /// <summary>The number of acknowledged creations.</summary>
     public int Created { get; private set; }
 
     protected override async Task TalkAsync(KafkaClient client, CancellationToken end)
@@ -39,7 +39,7 @@ internal sealed class TopicChurner(int port, int number, string name, int seed) 
         }
     }
 
-    /// <summary>What the node says of the topic must be what it has acknowledged; where it has not answered, either is right.</summary>
+    /// <summary>Checks that the topic's existence matches the last acknowledged request. After a request without a response, either state is valid.</summary>
     private async Task CompareAsync(KafkaClient client, CancellationToken end)
     {
         var answer = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = name }], AllowAutoTopicCreation = false }, end);

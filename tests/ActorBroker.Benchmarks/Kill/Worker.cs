@@ -3,13 +3,13 @@ using ActorBroker.Benchmarks.Cluster;
 
 namespace ActorBroker.Benchmarks.Kill;
 
-/// <summary>A client that goes on whatever happens to the node: a connection that breaks is made again.</summary>
+/// <summary>A client that reconnects whenever its connection breaks.</summary>
 internal abstract class Worker(int port)
 {
     private static readonly TimeSpan BeforeNext = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Works until it is told to end.</summary>
-    /// <exception cref="PromiseBrokenException">The broker must never do what it did.</exception>
+    /// <summary>Runs until cancelled.</summary>
+    /// <exception cref="PromiseBrokenException">The broker violated a guarantee.</exception>
     public async Task RunAsync(CancellationToken end)
     {
         while (!end.IsCancellationRequested)
@@ -41,7 +41,7 @@ internal abstract class Worker(int port)
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
-            // RunAsync looks whether it is over.
+            // RunAsync checks for cancellation.
         }
     }
 }

@@ -8,10 +8,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Benchmarks.Links;
 
-/// <summary>What a link between two nodes carries, over loopback: appends of two sizes, and a small message there and another one back.</summary>
+/// <summary>A peer link over loopback: its throughput for appends of two sizes, and the round trip of a small message.</summary>
 internal static class LinkBenchmark
 {
-    /// <summary>As much as a few partitions have on their way.</summary>
+    /// <summary>About as much as a few partitions have in flight.</summary>
     private const int BytesAhead = 16 << 20;
     private const int Rounds = 5;
     private const int RoundTrips = 5_000;
@@ -33,13 +33,13 @@ internal static class LinkBenchmark
             var (times, processor) = await PingAsync();
             Array.Sort(times);
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
-                $"there and back: p50 {times[times.Length / 2].TotalMicroseconds:0} us, p99 {times[times.Length * 99 / 100].TotalMicroseconds:0} us, {processor.TotalMicroseconds:0} us of CPU"));
+                $"round trip: p50 {times[times.Length / 2].TotalMicroseconds:0} us, p99 {times[times.Length * 99 / 100].TotalMicroseconds:0} us, {processor.TotalMicroseconds:0} us of CPU"));
         }
 
         return 0;
     }
 
-    /// <returns>Bytes of records a second, and seconds of CPU for a billion of them, on both sides together.</returns>
+    /// <returns>Record bytes per second, and CPU seconds per GB for both sides together.</returns>
     private static async Task<(double Rate, double Processor)> AppendAsync(int bytes)
     {
         var arrived = Channel.CreateUnbounded<int>();
@@ -66,14 +66,14 @@ internal static class LinkBenchmark
 
             if (began == 0 && counted > 10 * BytesAhead)
             {
-                (began, counted, used) = (Stopwatch.GetTimestamp(), 0, Environment.CpuUsage.TotalTime);    // it is warm
+                (began, counted, used) = (Stopwatch.GetTimestamp(), 0, Environment.CpuUsage.TotalTime);    // the warm-up is over
             }
         }
 
         return (counted / Stopwatch.GetElapsedTime(began).TotalSeconds, (Environment.CpuUsage.TotalTime - used).TotalSeconds / counted * 1e9);
     }
 
-    /// <returns>How long each took, and the CPU time of one.</returns>
+    /// <returns>The time of each round trip, and the mean CPU time of one.</returns>
     private static async Task<(TimeSpan[] Times, TimeSpan Processor)> PingAsync()
     {
         var came = Channel.CreateUnbounded<long>();

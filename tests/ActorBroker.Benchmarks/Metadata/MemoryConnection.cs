@@ -15,7 +15,7 @@ internal sealed class MemoryConnection : IClientConnection
 
     public long BytesTaken => 0;
 
-    /// <summary>Sends a frame; the size of the answer.</summary>
+    /// <summary>Sends a frame, and returns the size of the response.</summary>
     public async Task<long> AskAsync(byte[] frame)
     {
         await _requests.Writer.WriteAsync(frame);

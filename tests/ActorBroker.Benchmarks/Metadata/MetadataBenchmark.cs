@@ -16,8 +16,7 @@ using Akka.Configuration;
 
 namespace ActorBroker.Benchmarks.Metadata;
 
-/// <summary>How long a node takes for its answer about all topics of a large cluster: from the frame of the request to that of the answer,
-/// without the network.</summary>
+/// <summary>The time that a node takes to serve a Metadata request for all topics of a large cluster, from frame to frame and without the network.</summary>
 internal static class MetadataBenchmark
 {
     private const int Nodes = 3;

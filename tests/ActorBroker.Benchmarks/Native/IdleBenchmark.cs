@@ -6,7 +6,7 @@ using Akka.Configuration;
 
 namespace ActorBroker.Benchmarks.Native;
 
-/// <summary>What consumers cost that wait for records, in a process of their own beside the node's.</summary>
+/// <summary>The client-side cost of idle consumers. The node runs in a separate process.</summary>
 internal static class IdleBenchmark
 {
     private const int Consumers = 1000;
@@ -56,7 +56,7 @@ internal static class IdleBenchmark
             }
             catch (OperationCanceledException)
             {
-                // The end.
+                // A normal shutdown.
             }
         }
     }

@@ -7,7 +7,7 @@ using Akka.Configuration;
 
 namespace ActorBroker.Benchmarks.Native;
 
-/// <summary>The native client against a node in another process, beside librdkafka on the same node in the same run.</summary>
+/// <summary>Compares the native client with librdkafka in one run, against the same node in another process.</summary>
 internal sealed class NativeBenchmark(BrokerClient client, string bootstrap, Rdkafka? rdkafka)
 {
     private const int Count = 1_000_000;
@@ -120,7 +120,7 @@ internal sealed class NativeBenchmark(BrokerClient client, string bootstrap, Rdk
         }
     }
 
-    /// <summary>From the call of SendAsync to the consumer's hands, at a steady rate.</summary>
+    /// <summary>The end-to-end latency from SendAsync to the consumer, at a steady rate.</summary>
     private async Task<Latencies> LatencyAsync(string topic)
     {
         await client.Admin.CreateTopicAsync(new NewTopic(topic, Partitions: 1));
@@ -152,7 +152,7 @@ internal sealed class NativeBenchmark(BrokerClient client, string bootstrap, Rdk
         var count = 0;
         await foreach (var record in consumer)
         {
-            // The first ones find cold code on all sides.
+            // Skip the first second, while the code is still cold.
             if (++count > RatePerSecond)
             {
                 latencies.Add(Stopwatch.GetElapsedTime(BitConverter.ToInt64(record.Value)));

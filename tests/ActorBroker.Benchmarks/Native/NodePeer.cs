@@ -2,12 +2,12 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Benchmarks.Native;
 
-/// <summary>A node as a process of its own. Ends when its standard input does.</summary>
+/// <summary>A node in a separate process, which exits when its standard input closes.</summary>
 internal static class NodePeer
 {
     public static async Task<int> RunAsync()
     {
-        var node = await BrokerNode.StartAsync(new() { Files = new DiskFiles() });    // that flushes, as a node that is to last
+        var node = await BrokerNode.StartAsync(new() { Files = new DiskFiles() });    // with fsync, as in production
         await using (node)
         {
             Console.WriteLine($"{node.Bootstrap} {node.AkkaAddress}");

@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace ActorBroker.Benchmarks.Native;
 
-/// <summary>The program <c>rdkafka_load</c>: librdkafka without anything around it.</summary>
+/// <summary>Runs <c>rdkafka_load</c>, a minimal C program on librdkafka.</summary>
 internal sealed class Rdkafka
 {
     private readonly string _program;
 
     private Rdkafka(string program) => _program = program;
 
-    /// <summary>Null, and a line that says so, where there is no compiler or no library.</summary>
+    /// <summary>Prints a hint and returns null if the compiler or the library is missing.</summary>
     public static async Task<Rdkafka?> CompileAsync()
     {
         var source = Path.Combine(AppContext.BaseDirectory, "rdkafka_load.c");
@@ -30,8 +30,8 @@ internal sealed class Rdkafka
     public Task<double> ProduceAsync(Load load, string broker, string topic) =>
         RunAsync(load.What, broker, topic, Text(load.Count), Text(load.Bytes), Text(load.Partitions), load.Acks);
 
-    /// <summary>Sends 10,000 records of 100 bytes a second for five seconds, each at once.</summary>
-    /// <returns>After how many milliseconds half of them, 99 % and all were acknowledged.</returns>
+    /// <summary>Sends 10,000 records of 100 bytes per second for five seconds, without lingering.</summary>
+    /// <returns>The p50, p99 and maximum acknowledgement latency, in milliseconds.</returns>
     public async Task<double[]> SingleAsync(string broker, string topic, int partitions) =>
         [.. (await Peer.RunAsync(_program, "single", broker, topic, "50000", "100", Text(partitions), "all")).Split(' ').Select(part => double.Parse(part, CultureInfo.InvariantCulture))];
 

@@ -5,8 +5,7 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Benchmarks.Native;
 
-/// <summary>librdkafka produces into nodes in other processes: one node, or three with as many replicas. Each run has a topic of its own, which is
-/// deleted after it.</summary>
+/// <summary>librdkafka produces to one node process, or to three with three replicas. Each run creates and deletes its topic.</summary>
 internal static class RdkafkaBenchmark
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
@@ -26,8 +25,8 @@ internal static class RdkafkaBenchmark
         new("produce-many", 5_000_000, 100, Partitions: 1, Acks: "all"),
     ];
 
-    /// <summary><c>librdkafka [--nodes 1|3] [--runs N]</c>; one more run comes before them and does not count.</summary>
-    /// <returns>1 where there is no librdkafka.</returns>
+    /// <summary><c>librdkafka [--nodes 1|3] [--runs N]</c>. An extra warm-up run is not counted.</summary>
+    /// <returns>1 if librdkafka is missing.</returns>
     public static async Task<int> RunAsync(string[] args)
     {
         var runs = Number(args, "--runs", 5);

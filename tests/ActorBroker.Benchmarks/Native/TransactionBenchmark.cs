@@ -5,8 +5,8 @@ using Akka.Configuration;
 
 namespace ActorBroker.Benchmarks.Native;
 
-/// <summary>What transactions cost that commit every 100 ms: the same producer with and without them, in turns on one node.</summary>
-/// <remarks>The turns are short and many, since the disk halts one or the other of them while it takes what was written.</remarks>
+/// <summary>The cost of transactions that commit every 100 ms. Runs with and without them alternate on one node.</summary>
+/// <remarks>The runs are short and many, because disk writeback stalls some of them.</remarks>
 internal static class TransactionBenchmark
 {
     private const int Runs = 15;

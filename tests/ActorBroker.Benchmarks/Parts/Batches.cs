@@ -2,12 +2,12 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Benchmarks.Parts;
 
-/// <summary>Batches to measure with.</summary>
+/// <summary>Record batches for the microbenchmarks.</summary>
 internal static class Batches
 {
     private const int RecordBytes = 100;
 
-    /// <summary>Records of 100 bytes, together about so large.</summary>
+    /// <summary>A batch of about this size, with records of 100 bytes.</summary>
     public static byte[] OfSize(int batchBytes)
     {
         var writer = new BatchWriter();

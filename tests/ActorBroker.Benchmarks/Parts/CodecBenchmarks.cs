@@ -6,7 +6,7 @@ using BenchmarkDotNet.Attributes;
 
 namespace ActorBroker.Benchmarks.Parts;
 
-/// <summary>src/ActorBroker.Kafka: requests from their frames, answers into theirs.</summary>
+/// <summary>src/ActorBroker.Kafka: decoding requests and encoding responses.</summary>
 [MemoryDiagnoser]
 public class CodecBenchmarks
 {
@@ -22,7 +22,7 @@ public class CodecBenchmarks
     private byte[] _fetch = [];
     private FetchResponse _read = new();
 
-    /// <summary>Bytes of the batch in a request or an answer.</summary>
+    /// <summary>The size of the batch in a request or response.</summary>
     [Params(1024, 16 * 1024)]
     public int BatchBytes { get; set; }
 

@@ -4,7 +4,7 @@ using BenchmarkDotNet.Attributes;
 
 namespace ActorBroker.Benchmarks.Parts;
 
-/// <summary>src/ActorBroker.Log: batches into the files of a log in the temporary folder.</summary>
+/// <summary>src/ActorBroker.Log: appending batches to a log in the temporary folder.</summary>
 [MemoryDiagnoser]
 public class LogAppendBenchmarks
 {
@@ -35,7 +35,7 @@ public class LogAppendBenchmarks
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>Whole segments go when there are two, so that the disk does not fill up.</summary>
+    /// <summary>Deletes old segments once there are more than two, so that the disk does not fill up.</summary>
     [Benchmark]
     public void Append()
     {

@@ -4,7 +4,7 @@ using BenchmarkDotNet.Attributes;
 
 namespace ActorBroker.Benchmarks.Parts;
 
-/// <summary>src/ActorBroker.Log: batches from the files of a log in the temporary folder, which are in the page cache.</summary>
+/// <summary>src/ActorBroker.Log: reading batches from a log in the page cache.</summary>
 [MemoryDiagnoser]
 public class LogReadBenchmarks
 {
@@ -32,7 +32,7 @@ public class LogReadBenchmarks
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>Up to 1 MB from where the last one ended, round and round.</summary>
+    /// <summary>Reads the next 1 MB, and wraps around at the log end.</summary>
     [Benchmark]
     public int Read()
     {

@@ -8,12 +8,12 @@ using BenchmarkDotNet.Toolchains.InProcess.Emit;
 
 namespace ActorBroker.Benchmarks.Parts;
 
-/// <summary>The parts, with BenchmarkDotNet. What follows `parts` is for it: --filter, --list, --job, …</summary>
+/// <summary>The microbenchmarks. Arguments after <c>parts</c> go to BenchmarkDotNet: --filter, --list, --job, …</summary>
 internal static class PartsBenchmark
 {
     public static int Run(string[] args)
     {
-        // In this process: another one would be built first, outside of the repository's settings.
+        // Run in-process, because a child process would be built without the repository's settings.
         var config = ManualConfig.CreateEmpty()
             .AddJob(Job.ShortRun.WithToolchain(InProcessEmitToolchain.Instance).AsDefault())
             .AddColumnProvider(DefaultColumnProviders.Instance)

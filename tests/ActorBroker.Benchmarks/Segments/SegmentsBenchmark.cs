@@ -6,7 +6,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Benchmarks.Segments;
 
-/// <summary>A log with very many segments, as one that is kept for years has: how long it takes to open it, and to find a time.</summary>
+/// <summary>The time to open a log with very many segments, as after years of retention, and to look up a timestamp in it.</summary>
 internal static class SegmentsBenchmark
 {
     private const int Searches = 200;

@@ -9,7 +9,7 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Benchmarks.Sleep;
 
-/// <summary>One node as a process, and what very many partitions cost it: made, idle, all used once, idle again, after a stop, after a crash.</summary>
+/// <summary>The cost of very many partitions on one node process: when created, idle, used once and idle again, and after a restart and a crash.</summary>
 internal sealed class PartitionsBenchmark(int partitions, string[] settings) : IDisposable
 {
     private const int PartitionsPerTopic = 1000;
@@ -50,15 +50,15 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
         await RestartAsync("never used", end);
         var used = await TimeAsync(() => ProduceAsync(partitions, end));
         Row($"a record for each, {partitions / used.TotalSeconds:N0} /s", used);
-        Row("until all sleep", await TimeAsync(() => AsleepAsync(end)));
+        Row("until all are passivated", await TimeAsync(() => AsleepAsync(end)));
         await Pause.ForAsync(Rest, end);
         Row($"idle for {Rest.TotalSeconds} s", null);
         await RestartAsync("used", end);
-        Row("a record for each of 1,000 that sleep", await TimeAsync(() => ProduceAsync(PartitionsPerTopic, end)));
+        Row("a record for each of 1,000 passivated ones", await TimeAsync(() => ProduceAsync(PartitionsPerTopic, end)));
 
         await _node!.KillAsync(end);
         Row("started again after a crash", await StartAsync(end));
-        Row("until all sleep", await TimeAsync(() => AsleepAsync(end)));
+        Row("until all are passivated", await TimeAsync(() => AsleepAsync(end)));
         await Pause.ForAsync(Rest, end);
         Row($"idle for {Rest.TotalSeconds} s", null);
     }
@@ -95,7 +95,7 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
         }
     }
 
-    /// <summary>One small batch for each of the first partitions, a topic in a request.</summary>
+    /// <summary>Sends one small batch to each of the first partitions, with one request per topic.</summary>
     private async Task ProduceAsync(int count, CancellationToken end)
     {
         var batch = new BatchWriter();
@@ -119,7 +119,7 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
         }
     }
 
-    /// <summary>One that is awake has at least one open file.</summary>
+    /// <summary>Waits for passivation by counting open files: an active partition has at least one.</summary>
     private async Task AsleepAsync(CancellationToken end)
     {
         while (_node!.OpenFiles > FilesOfNode)
@@ -128,9 +128,16 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
         }
     }
 
-    private void Row(string what, TimeSpan? time, bool isOver = false) => Console.WriteLine(string.Create(
-        CultureInfo.InvariantCulture,
-        $"| {what} | {(time is { } taken ? $"{taken.TotalSeconds:N2} s" : "")} | {(isOver ? "" : $"{_node!.ResidentBytes / 1e6:N0} MB, at most {_node.ResidentBytesMax / 1e6:N0} MB")} | {(isOver ? "" : $"{_node!.OpenFiles}")} |"));
+    private void Row(string what, TimeSpan? time, bool isOver = false)
+    {
+        var culture = CultureInfo.InvariantCulture;
+        var seconds = time is { } taken ? string.Create(culture, $"{taken.TotalSeconds:N2} s") : "";
+        var memory = isOver
+            ? ""
+            : string.Create(culture, $"{_node!.ResidentBytes / 1e6:N0} MB, at most {_node.ResidentBytesMax / 1e6:N0} MB");
+        var files = isOver ? "" : Text(_node!.OpenFiles);
+        Console.WriteLine($"| {what} | {seconds} | {memory} | {files} |");
+    }
 
     private static async Task<TimeSpan> TimeAsync(Func<Task> work)
     {

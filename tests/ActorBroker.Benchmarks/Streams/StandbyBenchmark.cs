@@ -7,7 +7,7 @@ using Akka.Configuration;
 
 namespace ActorBroker.Benchmarks.Streams;
 
-/// <summary>How soon a standby goes on when the process is killed that has the state: gigabytes of it, on disk. Broker and members have processes of their own.</summary>
+/// <summary>The failover time to a standby when the active member is killed, with gigabytes of state on disk. The broker and the members run in separate processes.</summary>
 internal static class StandbyBenchmark
 {
     private const int ValueBytes = 10_000;
@@ -49,7 +49,7 @@ internal static class StandbyBenchmark
         await ReadToAsync(arrived, keys - 1);
         Console.WriteLine($"  {Size(folder):F1} GB on two members' disks");
 
-        // The standby is behind by what is on its way.
+        // Wait until the standby has caught up.
         using var pace = new PeriodicTimer(TimeSpan.FromSeconds(1));
         for (var last = -1.0; Size(folder) is var size && size > last + 0.01; last = size)
         {
@@ -61,7 +61,7 @@ internal static class StandbyBenchmark
         var watch = Stopwatch.StartNew();
         await producer.SendAsync(new("in", 0, keys));
         await ReadToAsync(arrived, keys);
-        Console.WriteLine($"  the other member goes on after {watch.Elapsed.TotalSeconds:F2} s");
+        Console.WriteLine($"  the standby takes over after {watch.Elapsed.TotalSeconds:F2} s");
         await arrived.DisposeAsync();
         await Peer.StopAsync(members[1 - active]);
         await system.Terminate();
@@ -70,7 +70,7 @@ internal static class StandbyBenchmark
         return 0;
     }
 
-    /// <summary>One member, until its input ends.</summary>
+    /// <summary>Runs one member until its standard input closes.</summary>
     public static async Task<int> RunMemberAsync()
     {
         Console.WriteLine("up");
@@ -86,7 +86,7 @@ internal static class StandbyBenchmark
         return 0;
     }
 
-    /// <summary>Nothing that could be packed.</summary>
+    /// <summary>An incompressible value.</summary>
     private static byte[] Make(int value)
     {
         var bytes = new byte[ValueBytes];
@@ -107,7 +107,7 @@ internal static class StandbyBenchmark
         }
     }
 
-    /// <summary>Who uses the processor while there is something to do.</summary>
+    /// <summary>The index of the member that owns the partition.</summary>
     private static async Task<int> FindActiveAsync(BrokerClient client, List<Process> members)
     {
         var group = await client.Admin.DescribeGroupAsync(Name);

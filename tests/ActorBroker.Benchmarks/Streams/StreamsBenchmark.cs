@@ -10,8 +10,8 @@ using Streamiz.Kafka.Net.Table;
 
 namespace ActorBroker.Benchmarks.Streams;
 
-/// <summary>How fast topologies process what is there: topic to topic, and counts by key with a changelog; and Streamiz the same, in the same run. The node has a process of its own.</summary>
-/// <remarks>The first half of the records is for the compiler, which takes a core for seconds.</remarks>
+/// <summary>The throughput of topologies on a backlog: copying a topic, and counting by key with a changelog, compared with Streamiz in the same run. The node runs in a separate process.</summary>
+/// <remarks>The first half of the records is a warm-up, because the JIT compiler takes a core for seconds.</remarks>
 internal static class StreamsBenchmark
 {
     private const int Records = 4_000_000;
@@ -63,7 +63,7 @@ internal static class StreamsBenchmark
         return 0;
     }
 
-    /// <summary>How much later a record comes out of a topology than it could have been read before it.</summary>
+    /// <summary>The latency that a topology adds between its input topic and its output topic.</summary>
     private static async Task LatencyAsync(ActorSystem system, BrokerClient client)
     {
         const int PerSecond = 1000;
@@ -156,7 +156,7 @@ internal static class StreamsBenchmark
             BootstrapServers = bootstrap,
             StateDir = Path.Combine(folder, "streamiz"),
             AutoOffsetReset = Confluent.Kafka.AutoOffsetReset.Earliest,
-            CommitIntervalMs = 1000,    // its commits tell how far it is
+            CommitIntervalMs = 1000,    // its progress is measured by its commits
         };
         var builder = new StreamBuilder();
         builder.Stream<int, byte[]>("in").GroupByKey().Count(InMemory.As<int, long>("counted"));
@@ -174,8 +174,8 @@ internal static class StreamsBenchmark
         streams.Dispose();
     }
 
-    /// <summary>Until the group has committed so many records.</summary>
-    /// <returns>How many it had.</returns>
+    /// <summary>Waits until the group has committed this many records.</summary>
+    /// <returns>The committed offset at that moment.</returns>
     private static async Task<long> ReachAsync(BrokerClient client, string group, int records, Task running)
     {
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(50));

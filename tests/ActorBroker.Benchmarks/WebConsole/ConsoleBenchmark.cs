@@ -12,7 +12,7 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Benchmarks.WebConsole;
 
-/// <summary>One node as a process, with very many topics and groups and one large topic: how soon the console's requests are answered, and its searches.</summary>
+/// <summary>The latency of the web console's requests and searches, on one node process with very many topics and groups and one large topic.</summary>
 internal sealed class ConsoleBenchmark : IDisposable
 {
     private const string Large = "large";
@@ -83,8 +83,8 @@ internal sealed class ConsoleBenchmark : IDisposable
         var began = Stopwatch.GetTimestamp();
         var lines = await FindAsync(new { text = "nowhere" }, wanted: 0);
         var end = lines[^1]["end"]!;
-        Console.WriteLine($"\nA search that finds nothing looks at {(long)end["progress"]!["records"]!:N0} records in {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s, "
-            + $"tells its progress {lines.Length - 1} times, and stops for: {end["stop"]}.");
+        Console.WriteLine($"\nA search that finds nothing scans {(long)end["progress"]!["records"]!:N0} records in {Stopwatch.GetElapsedTime(began).TotalSeconds:0.0} s, "
+            + $"reports its progress {lines.Length - 1} times, and stops for: {end["stop"]}.");
     }
 
     private async Task RowAsync(string what, int rounds, Func<Task> ask)
@@ -126,7 +126,7 @@ internal sealed class ConsoleBenchmark : IDisposable
         await _admin.CreateTopicAsync(new NewTopic(Large, Partitions), ct: _end);
     }
 
-    /// <summary>Each has offsets in the large topic, and in six small ones.</summary>
+    /// <summary>Each group has committed offsets in the large topic and in six small ones.</summary>
     private async Task CreateGroupsAsync(int count, int topics)
     {
         for (var group = 0; group < count; group++)
@@ -137,7 +137,7 @@ internal sealed class ConsoleBenchmark : IDisposable
         }
     }
 
-    /// <summary>Records of 100 bytes, in batches of 16 KB as producers make them by default. A million before the end is the one that is looked for.</summary>
+    /// <summary>Writes records of 100 bytes in batches of 16 KB, the producer default. The record to search for is a million before the end.</summary>
     private async Task FillAsync(int millions)
     {
         var partitions = Enumerable.Range(0, Partitions).Select(number => new PartitionBatches(_admin, new TopicPartition(Large, number))).ToArray();

@@ -1,11 +1,11 @@
 namespace ActorBroker.Fuzz.Running;
 
-/// <summary>An input that did what none may do.</summary>
+/// <summary>An input that caused a failure.</summary>
 /// <param name="Kind">The same for inputs that fail in the same way.</param>
-/// <param name="Smallest">As little of the input as fails in the same way.</param>
+/// <param name="Smallest">The minimized input, which fails in the same way.</param>
 internal sealed record Finding(string Target, int Seed, long Number, string SeedName, string Kind, string What, byte[] Smallest)
 {
-    /// <summary>Bytes of an input that are printed; the command makes it again in any case.</summary>
+    /// <summary>Limits the printed bytes. The printed command reproduces the whole input.</summary>
     private const int PrintedBytesMax = 4096;
 
     public override string ToString() =>

@@ -1,4 +1,4 @@
 namespace ActorBroker.Fuzz.Running;
 
-/// <summary>A promise that an input broke.</summary>
+/// <summary>An input made a target violate one of its guarantees.</summary>
 internal sealed class FuzzFailure(string message) : Exception(message);

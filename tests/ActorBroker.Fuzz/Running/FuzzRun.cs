@@ -3,17 +3,17 @@ using System.Text;
 
 namespace ActorBroker.Fuzz.Running;
 
-/// <summary>Gives a target the inputs [from, from + count) of a seed, on a thread of its own, and watches over it.</summary>
-/// <remarks>An input depends on target, seed and number alone, so that each can be made again by itself.</remarks>
+/// <summary>Runs a target on the inputs [from, from + count) of a seed, on a separate thread that is watched for hangs.</summary>
+/// <remarks>An input depends only on the target, the seed and its number, so each can be reproduced alone.</remarks>
 internal sealed class FuzzRun(FuzzTarget target, int seed)
 {
-    /// <summary>Longest that one input may take. Far more than any needs: the machine may be busy with other things.</summary>
+    /// <summary>The timeout for one input. It is generous, because the machine may be busy.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private const int InputsPerInspection = 500;
     private const int KindsMax = 20;
 
-    /// <summary>Small, so that what goes deeper with every byte is found by inputs of some kilobytes.</summary>
+    /// <summary>Small, so that inputs of a few kilobytes expose unbounded recursion.</summary>
     private const int StackBytes = 512 * 1024;
 
     private readonly Mutator _mutator = new(target.Seeds, target.Words);
@@ -24,13 +24,13 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
     /// <summary>How many inputs have been tried.</summary>
     public long Tried { get; private set; }
 
-    /// <summary>How much longer-lived memory there was after the run than before it, in bytes.</summary>
+    /// <summary>The growth of live memory during the run, in bytes.</summary>
     public long Growth { get; private set; }
 
     /// <summary>The longest that an input took.</summary>
     public TimeSpan Longest { get; private set; }
 
-    /// <param name="hang">Is told about an input that takes longer than <see cref="Patience"/>; the run is given up, its thread left.</param>
+    /// <param name="hang">Called for an input that exceeds <see cref="Patience"/>. The run then ends and abandons its thread.</param>
     public IReadOnlyCollection<Finding> Run(long from, long count, Action<string> hang)
     {
         Exception? broken = null;
@@ -50,7 +50,7 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
         return broken is null ? _findings.Values : throw new InvalidOperationException($"{target.Name}, seed {seed}, input {_number}: the run itself failed", broken);
     }
 
-    /// <summary>The seed that an input is made of, and the input.</summary>
+    /// <summary>Generates an input, and returns it with the seed input from which it was mutated.</summary>
     public (FuzzSeed Seed, byte[] Bytes) Make(long number)
     {
         var random = new Random(Mix(target.Name, seed, number));
@@ -64,7 +64,7 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
         {
             foreach (var each in target.Seeds)
             {
-                target.Try(each, each.Bytes);    // right bytes break no promise, and warm what is measured
+                target.Try(each, each.Bytes);    // valid input must pass, and this warms up the measured code
             }
 
             var before = GC.GetTotalMemory(forceFullCollection: true);
@@ -82,7 +82,7 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
             Growth = GC.GetTotalMemory(forceFullCollection: true) - before;
             return null;
         }
-#pragma warning disable CA1031 // goes to the thread that waits
+#pragma warning disable CA1031 // passed to the waiting thread
         catch (Exception failed)
 #pragma warning restore CA1031
         {
@@ -101,7 +101,7 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
         _findings.Add(failure.Kind, new Finding(target.Name, seed, _number, from.Name, failure.Kind, failure.What, Smallest(from, bytes, failure.Kind)));
     }
 
-    /// <summary>What an input does wrong; null when it does not.</summary>
+    /// <summary>Runs an input, and describes its failure; null if it passes.</summary>
     private (string Kind, string What)? Failure(FuzzSeed from, byte[] bytes)
     {
         var began = Stopwatch.GetTimestamp();
@@ -115,7 +115,7 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
         {
             return (failure.Message.Split(':')[0], failure.Message);
         }
-#pragma warning disable CA1031 // any other exception is what is looked for
+#pragma warning disable CA1031 // any other exception is a finding
         catch (Exception wrong)
 #pragma warning restore CA1031
         {
@@ -134,7 +134,7 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
         return allocated <= max ? null : ("allocation", $"{allocated} bytes are allocated for {bytes.Length}, at most {max}");
     }
 
-    /// <summary>Leaves out parts, halves of them at last, as long as it fails in the same way.</summary>
+    /// <summary>Minimizes an input by removing ever smaller chunks, as long as it fails in the same way.</summary>
     private byte[] Smallest(FuzzSeed from, byte[] bytes, string kind)
     {
         for (var part = Math.Max(1, bytes.Length / 2); part > 0; part /= 2)

@@ -1,5 +1,5 @@
 namespace ActorBroker.Fuzz.Running;
 
-/// <summary>Bytes that are right, from which inputs are made.</summary>
-/// <param name="Name">Says to people, and to the target, what they are.</param>
+/// <summary>A valid input, from which mutated inputs are generated.</summary>
+/// <param name="Name">Identifies it in reports, and may tell the target its type.</param>
 internal sealed record FuzzSeed(string Name, byte[] Bytes);

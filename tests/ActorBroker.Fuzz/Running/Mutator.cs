@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace ActorBroker.Fuzz.Running;
 
-/// <summary>Makes wrong bytes of right ones. All chance comes from the generator that is handed in.</summary>
+/// <summary>Mutates valid inputs. All randomness comes from the generator passed in.</summary>
 internal sealed class Mutator(IReadOnlyList<FuzzSeed> seeds, IReadOnlyList<byte[]> words)
 {
     /// <summary>How much longer than its seed an input may be.</summary>
@@ -82,7 +82,7 @@ internal sealed class Mutator(IReadOnlyList<FuzzSeed> seeds, IReadOnlyList<byte[
         }
     }
 
-    /// <summary>Small ones mostly.</summary>
+    /// <summary>A random length, usually a small one.</summary>
     private static int Length(int max, Random random) => Math.Min(max, random.Next(4) == 0 ? random.Next(1, max + 1) : random.Next(1, 17));
 
     private static void Insert(List<byte> bytes, Random random)
@@ -92,7 +92,7 @@ internal sealed class Mutator(IReadOnlyList<FuzzSeed> seeds, IReadOnlyList<byte[
         bytes.InsertRange(random.Next(bytes.Count + 1), inserted);
     }
 
-    /// <summary>Puts a number of two, four or eight bytes in the place of another.</summary>
+    /// <summary>Changes an integer of two, four or eight bytes.</summary>
     private static void Number(List<byte> bytes, int at, Random random, Func<long, int, long> change)
     {
         var width = 1 << random.Next(1, 4);
@@ -120,7 +120,7 @@ internal sealed class Mutator(IReadOnlyList<FuzzSeed> seeds, IReadOnlyList<byte[
         }
     }
 
-    /// <summary>Goes on with the end of another seed.</summary>
+    /// <summary>Replaces the tail with that of another seed.</summary>
     private void Splice(List<byte> bytes, int at, Random random)
     {
         var other = seeds[random.Next(seeds.Count)].Bytes;
@@ -134,7 +134,7 @@ internal sealed class Mutator(IReadOnlyList<FuzzSeed> seeds, IReadOnlyList<byte[
         bytes.AddRange(other.AsSpan(from));
     }
 
-    /// <summary>Has a number of variable length go on, too long or with the greatest value.</summary>
+    /// <summary>Extends a varint, to make it overlong or maximal.</summary>
     private static void ExtendVarInt(List<byte> bytes, int at, Random random)
     {
         if (random.Next(2) == 0)

@@ -5,8 +5,7 @@ using Akka.Serialization;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>The Akka port of a node that runs: messages for its door, one after the other through one association, and handshakes, each on a connection of its own.
-/// The door goes on answering, and no actor of the broker fails.</summary>
+/// <summary>The Akka port of a running node: gateway messages through one association, and handshakes on separate connections. The gateway must keep responding, and no broker actor may fail.</summary>
 internal sealed class AkkaPortTarget : FuzzTarget
 {
     private const string Handshake = "handshake";
@@ -20,12 +19,12 @@ internal sealed class AkkaPortTarget : FuzzTarget
 
     public override int Weight => 2;
 
-    /// <summary>An association costs as much as many messages, and so there are few.</summary>
+    /// <summary>Handshakes are rare, because an association costs as much as many messages.</summary>
     public override IReadOnlyList<FuzzSeed> Seeds { get; } = [.. Enumerable.Repeat(DoorMessageTarget.All, 7).SelectMany(seeds => seeds), new(Handshake, Associate())];
 
     public override long AllocatedMax(FuzzSeed seed, int inputBytes) => 1 << 20;
 
-    /// <summary>Mostly with a length that fits, so that the node reads on.</summary>
+    /// <summary>Usually fixes the length, so that the node parses the frame.</summary>
     public override byte[] Repair(FuzzSeed seed, byte[] input, Random random) =>
         seed.Name == Handshake && input.Length >= sizeof(int) && random.Next(8) > 0 ? Frame(input[sizeof(int)..]) : input;
 
@@ -45,7 +44,7 @@ internal sealed class AkkaPortTarget : FuzzTarget
     public override void Inspect()
     {
         _strangers!.HearAll();
-        _door.Ask<ActorIdentity>(new Identify(0), FuzzRun.Patience).GetAwaiter().GetResult();    // behind all that was sent
+        _door.Ask<ActorIdentity>(new Identify(0), FuzzRun.Patience).GetAwaiter().GetResult();    // queued after all earlier messages
         _node!.Inspect(Topics);
     }
 
@@ -71,7 +70,7 @@ internal sealed class AkkaPortTarget : FuzzTarget
 
     private IActorRef Start()
     {
-        _node = new NodeUnderFire { Watched = "/user/" };    // Akka tells of each frame that it cannot read
+        _node = new NodeUnderFire { Watched = "/user/" };    // Akka itself logs an error for each unreadable frame
         _node.CreateTopic("orders", partitions: 4);
         _strangers = new Strangers(Address.Parse(_node.AkkaAddress).Port!.Value);
         _system = ActorSystem.Create("stranger", $$"""
@@ -89,7 +88,7 @@ internal sealed class AkkaPortTarget : FuzzTarget
 
     private sealed record Unread(string Manifest, byte[] Bytes);
 
-    /// <summary>Passes any bytes off as those of the door's serializer.</summary>
+    /// <summary>Sends arbitrary bytes with the ID of the gateway's serializer.</summary>
     private sealed class UnreadSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
     {
         public override int Identifier => 4712;

@@ -2,7 +2,7 @@ using ActorBroker.Fuzz.Running;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Every target, made when it is its turn.</summary>
+/// <summary>The factories of all targets.</summary>
 internal static class AllTargets
 {
     public static IReadOnlyDictionary<string, Func<FuzzTarget>> Makers { get; } = new Dictionary<string, Func<FuzzTarget>>(StringComparer.Ordinal)
@@ -28,7 +28,7 @@ internal static class AllTargets
         ["metadata"] = () => new MetadataTarget(),
     };
 
-    /// <summary>How many of so many inputs go to each target: at least one, by weight.</summary>
+    /// <summary>Distributes a number of inputs over the targets by weight, with at least one each.</summary>
     public static IReadOnlyList<(string Name, long Count)> Shares(long inputs)
     {
         var weights = Makers.Select(maker =>

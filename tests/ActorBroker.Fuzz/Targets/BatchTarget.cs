@@ -4,7 +4,7 @@ using ActorBroker.Testing;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Batches of producers, mostly with a right length and checksum, so that what lies behind is reached: counts, codecs, records.</summary>
+/// <summary>Record batches, usually with a valid length and checksum, so that the counts, codecs and records are parsed.</summary>
 internal sealed class BatchTarget : FuzzTarget
 {
     private const int BatchBytesMax = 1 << 20;
@@ -51,7 +51,7 @@ internal sealed class BatchTarget : FuzzTarget
             return;
         }
 
-        // What passes can be read by everybody, and says of itself what is in it.
+        // A batch that passes validation must be readable, and its header must match its records.
         var isStamped = batch.TimestampType == TimestampType.LogAppendTime;
         if (records.Error != BatchError.None || count != batch.RecordCount || (!isStamped && newest != times.Newest))
         {
@@ -61,7 +61,7 @@ internal sealed class BatchTarget : FuzzTarget
         Search(input, times.Newest);
     }
 
-    /// <summary>What is decompressed comes on top, in buffers that double.</summary>
+    /// <summary>Also allows for decompression, into buffers that double in size.</summary>
     public override long AllocatedMax(FuzzSeed seed, int inputBytes) => base.AllocatedMax(seed, inputBytes) + (6L * PlainBytesMax);
 
     /// <summary>Stores the batch and finds it by its time.</summary>
@@ -73,14 +73,14 @@ internal sealed class BatchTarget : FuzzTarget
         var stored = log.Append(batch, new LeaderEpoch(1));
         if (stored.Verdict != AppendVerdict.Appended)
         {
-            return;    // its sequence does not follow
+            return;    // its sequence number is out of order
         }
 
         log.Offsets.Committed(log.Offsets.End);
         var (found, largest) = (log.FindByTimestamp(Math.Max(newest, 0), log.Offsets.End), log.FindMaxTimestamp(log.Offsets.End));
         if (found != largest || found?.Unreadable is not null || (found?.Timestamp ?? -1) != newest)
         {
-            throw new FuzzFailure($"accepted, and looked for by its time {newest}: {found}, {largest}");
+            throw new FuzzFailure($"accepted, and searched by timestamp {newest}: {found}, {largest}");
         }
     }
 

@@ -5,7 +5,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Record batches to begin with, and how a damaged one gets past the first checks.</summary>
+/// <summary>The seed batches, and the fix-up that gets a mutated one past the first checks.</summary>
 internal static class Batches
 {
     private const int LengthAt = 8;
@@ -13,7 +13,7 @@ internal static class Batches
     private const int CrcFrom = 21;
     private const int AttributesAt = 21;
 
-    /// <summary>Those that clients sent, and one of each codec with records of every kind.</summary>
+    /// <summary>Batches captured from clients, and generated ones for each codec.</summary>
     public static IReadOnlyList<FuzzSeed> Seeds { get; } =
     [
         .. TestData.Vectors("ActorBroker.Log.Tests/Vectors", "batch-"),
@@ -35,7 +35,7 @@ internal static class Batches
         return batch.ToArray();
     }
 
-    /// <summary>Plain records that are said to be a stream of a codec.</summary>
+    /// <summary>An uncompressed batch whose attributes claim a codec.</summary>
     private static byte[] Misnamed(CompressionCodec codec)
     {
         var batch = Make(CompressionCodec.None, -1);
@@ -44,7 +44,7 @@ internal static class Batches
         return batch;
     }
 
-    /// <summary>Length and checksum as they should be for these bytes.</summary>
+    /// <summary>Recomputes the length and the checksum.</summary>
     public static void MakeWhole(Span<byte> batch)
     {
         if (batch.Length < BatchView.HeaderBytes)

@@ -8,7 +8,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Sequences of frames, one of them mutated, on a Kafka port where clients have to log in: who has no password neither learns of a topic nor writes to it.</summary>
+/// <summary>Sequences of frames, one of them mutated, on a Kafka port that requires authentication. An unauthenticated client must not see or write to any topic.</summary>
 internal sealed class ClosedPortTarget : FuzzTarget
 {
     private const string Secret = "known-to-no-stranger";
@@ -37,7 +37,7 @@ internal sealed class ClosedPortTarget : FuzzTarget
         Step(new MetadataRequest { Topics = null }, 9),
     ];
 
-    /// <summary>Puts right frames before and behind it, in any order, and in the end asks for all topics.</summary>
+    /// <summary>Surrounds the input with random valid frames, and ends with a Metadata request for all topics.</summary>
     public override byte[] Repair(FuzzSeed seed, byte[] input, Random random)
     {
         if (input.Length >= FrameReader.LengthBytes && random.Next(8) > 0)

@@ -4,7 +4,7 @@ using ActorBroker.Messages.Door;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Messages to and from a broker's door.</summary>
+/// <summary>The serialized messages of the Akka gateway.</summary>
 internal sealed class DoorMessageTarget : FuzzTarget
 {
     private static readonly DoorSerializer Serializer = new(null!);
@@ -37,7 +37,7 @@ internal sealed class DoorMessageTarget : FuzzTarget
         }
         catch (SerializationException)
         {
-            // Refused, as it may be.
+            // Rejecting the input is allowed.
         }
     }
 }

@@ -39,7 +39,7 @@ internal sealed class GroupRecordTarget : FuzzTarget
             return;
         }
 
-        // What was read is used: by time, by a listing, by writing it again.
+        // Exercise the loaded state: advance time, describe it and serialize it again.
         foreach (var group in store.Groups)
         {
             group.Tick(Now + 1);

@@ -5,13 +5,13 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Requests, and sequences of them, on the HTTP port of a closed node: none fails inside, and who has no password hears no more than how the node is.</summary>
+/// <summary>Single and pipelined requests on the HTTP port of a secured node. None may cause an internal error, and an unauthenticated client may learn only the node's health.</summary>
 internal sealed class HttpPortTarget : FuzzTarget
 {
     private const long ResidentBytesMax = 512L * 1024 * 1024;
     private const string Host = "Host: 127.0.0.1\r\n";
 
-    /// <summary>Ends whatever was begun, so that there is an answer.</summary>
+    /// <summary>Terminates any incomplete request, so that the node responds.</summary>
     private static readonly byte[] Last = "\r\n\r\nGET /health/live HTTP/1.0\r\n\r\n"u8.ToArray();
     private DirectoryInfo? _folder;
     private NodeProcess? _node;

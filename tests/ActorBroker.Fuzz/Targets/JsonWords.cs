@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Parts of JSON that readers stumble over.</summary>
+/// <summary>JSON fragments that often break parsers.</summary>
 internal static class JsonWords
 {
     public static IReadOnlyList<byte[]> All { get; } =

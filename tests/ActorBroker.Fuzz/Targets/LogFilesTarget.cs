@@ -7,9 +7,8 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>One file of a partition's log is not what it was: a segment, an index, a checkpoint, a snapshot of producers.</summary>
-/// <remarks>A log that opens has what was written, from its start to some end, and nothing else; what had been flushed it has to its last
-/// record, or it does not open. What was not flushed may be cut.</remarks>
+/// <summary>Corrupts one file of a partition's log: a segment, an index, a checkpoint or a producer snapshot.</summary>
+/// <remarks>A log that opens must contain a prefix of what was written, and nothing else. It must have all flushed records, or fail to open. Unflushed records may be truncated.</remarks>
 internal sealed class LogFilesTarget : FuzzTarget
 {
     private const string Folder = "/data/orders-0";
@@ -44,8 +43,7 @@ internal sealed class LogFilesTarget : FuzzTarget
 
     public override IReadOnlyList<FuzzSeed> Seeds { get; }
 
-    /// <summary>Now and then a small file, or the first batch of a segment, with the checksum that it should have: nothing that a disk does,
-    /// and still no reason to crash.</summary>
+    /// <summary>Sometimes recomputes the checksum of a small file, or of a segment's first batch. No disk fault does that, but it must still not cause a crash.</summary>
     public override byte[] Repair(FuzzSeed seed, byte[] input, Random random)
     {
         if (random.Next(3) > 0 || input.Length < CrcBytes || Path.GetExtension(seed.Name) is not (".checkpoint" or ".snapshot" or ".log"))
@@ -108,10 +106,10 @@ internal sealed class LogFilesTarget : FuzzTarget
         }
     }
 
-    /// <summary>A disk, its log, and the test's own reading of both.</summary>
+    /// <summary>Covers the in-memory disk, the log and the test's own reads.</summary>
     public override long AllocatedMax(FuzzSeed seed, int inputBytes) => 8L * 1024 * 1024;
 
-    /// <summary>The checksum says that it is what was written, and it is not.</summary>
+    /// <summary>Whether the mutated file has a valid checksum.</summary>
     private static bool IsForged(string file, byte[] input) => Path.GetExtension(file) switch
     {
         ".checkpoint" or ".snapshot" => input.Length >= CrcBytes
@@ -123,7 +121,7 @@ internal sealed class LogFilesTarget : FuzzTarget
     private static void CheckContent(Life life, string file, PartitionLog log)
     {
         var isLog = file.EndsWith(".log", StringComparison.Ordinal);
-        // The end of a segment of another life of this log may have been put behind this one: batches as right as these.
+        // The mutator may have spliced in valid batches from a longer scenario of the same log.
         if ((log.Offsets.End > life.End && !isLog) || (log.Offsets.End < life.End && life.Flushed && file != LogCheckpoints.RecoveryPointName))
         {
             throw new FuzzFailure($"another end: {file}, {log.Offsets.Start}..{log.Offsets.End}, written were {life.Start}..{life.End}, {(life.Flushed ? "" : "not ")}flushed");
@@ -149,7 +147,7 @@ internal sealed class LogFilesTarget : FuzzTarget
             }
             catch (LogCorruptException) when (isLog)
             {
-                return;    // damage in what is not read at opening; the reader is told
+                return;    // corruption in data that opening does not read is reported on reading
             }
 
             using var lease = read.Batches ?? throw new FuzzFailure($"nothing to read: {file}, at {next} of {log.Offsets.End}");
@@ -174,7 +172,7 @@ internal sealed class LogFilesTarget : FuzzTarget
                 throw new FuzzFailure($"a gap: {file}, {batch.BaseOffset} after {expected}");
             }
 
-            // Whoever reads a batch with a wrong checksum knows that it is damaged. The epoch is not under it.
+            // A consumer detects a wrong checksum itself. The checksum does not cover the leader epoch.
             var isWhole = BatchView.Read(bytes, 1 << 20, out _) == BatchError.None;
             var written = life.Batches.GetValueOrDefault(batch.BaseOffset.Value) ?? [];
             if ((isWhole || !isLog) && !(written.AsSpan().Length == batch.SizeInBytes && written.AsSpan(16).SequenceEqual(batch.Bytes[16..])))
@@ -187,7 +185,7 @@ internal sealed class LogFilesTarget : FuzzTarget
         }
     }
 
-    /// <summary>Only that nothing but the documented errors comes.</summary>
+    /// <summary>Checks only that no undocumented exception is thrown.</summary>
     private static void UseAsItIs(PartitionLog log)
     {
         try
@@ -206,11 +204,11 @@ internal sealed class LogFilesTarget : FuzzTarget
         }
         catch (Exception told) when (told is LogCorruptException or LogIOException)
         {
-            // The partition is fenced, and its owner knows the file and the place.
+            // The partition goes offline, with an error that names the file and the position.
         }
     }
 
-    /// <summary>What opened can be searched, written, closed and opened again.</summary>
+    /// <summary>A log that has opened must support searching, appending, closing and reopening.</summary>
     private static void GoOn(Life life, MemoryDisk disk, PartitionLog log)
     {
         try
@@ -241,7 +239,7 @@ internal sealed class LogFilesTarget : FuzzTarget
         }
         catch (LogCorruptException) when (life.Batches.Count > 0)
         {
-            // Damage in what opening does not read; whoever meets it is told.
+            // Corruption in data that opening does not read is reported when it is accessed.
         }
 
         if (disk.OpenFiles > 0)
@@ -296,7 +294,7 @@ internal sealed class LogFilesTarget : FuzzTarget
         return life;
     }
 
-    /// <summary>Batches of one to three records; every second one of a producer.</summary>
+    /// <summary>A batch of one record. Every second batch is from an idempotent producer.</summary>
     private static byte[] Batch(int number)
     {
         var hasProducer = number % 2 == 0 && number < 50;
@@ -305,7 +303,7 @@ internal sealed class LogFilesTarget : FuzzTarget
         return batch.ToArray();
     }
 
-    /// <param name="Flushed">All of it.</param>
+    /// <param name="Flushed">Whether the whole log was flushed.</param>
     /// <param name="Batches">By base offset.</param>
     private sealed record Life(string Name, MemoryDisk Disk, Offset Start, Offset End, bool Flushed, Dictionary<long, byte[]> Batches);
 }

@@ -6,7 +6,7 @@ using ActorBroker.Security.Login;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Messages of logins, one after the other, by each mechanism: nobody gets in who does not know the password.</summary>
+/// <summary>SASL exchanges for each mechanism. None may authenticate without the password.</summary>
 internal sealed class LoginTarget : FuzzTarget
 {
     private const char Next = '\n';
@@ -45,12 +45,12 @@ internal sealed class LoginTarget : FuzzTarget
             var step = login.HearAsync(end < 0 ? rest : rest[..end]).AsTask();
             if (!step.IsCompleted)
             {
-                throw new FuzzFailure("the answer takes its time, though all keys are there");
+                throw new FuzzFailure("the step did not complete synchronously, although all keys are available");
             }
 
             if (step.Result.User is { } user)
             {
-                throw new FuzzFailure($"{user} is in, and knows no password");
+                throw new FuzzFailure($"{user} was authenticated without a password");
             }
 
             if (end < 0 || step.Result.Refusal is not null)

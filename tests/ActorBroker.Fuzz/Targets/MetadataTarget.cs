@@ -9,8 +9,8 @@ using ActorBroker.Tests.Cluster;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>The JSON in records of the metadata log, and what followers check of batches that come from a leader.</summary>
-/// <remarks>Events that are read can be applied.</remarks>
+/// <summary>The JSON in metadata log records, and a follower's validation of replicated batches.</summary>
+/// <remarks>Events that can be parsed must be applicable.</remarks>
 internal sealed class MetadataTarget : FuzzTarget
 {
     private static readonly MetadataState StateBefore = MetadataState.Empty.Apply(Enumerable.Range(1, 30).SelectMany(number => new RandomEvents(number).Record()), 100);
@@ -37,7 +37,7 @@ internal sealed class MetadataTarget : FuzzTarget
         }
         catch (JsonException)
         {
-            // Refused, as it may be.
+            // Rejecting the input is allowed.
         }
     }
 

@@ -6,7 +6,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Wrong batches in produce requests that are right: refused with the protocol's error, or stored and served as they came.</summary>
+/// <summary>Mutated batches in valid Produce requests. Each must be rejected with a protocol error, or stored and served unchanged.</summary>
 internal sealed class NodeBatchTarget : FuzzTarget
 {
     private const string Topic = "batches";
@@ -25,8 +25,7 @@ internal sealed class NodeBatchTarget : FuzzTarget
 
     public override IReadOnlyList<FuzzSeed> Seeds => Batches.Seeds;
 
-    /// <summary>A whole node's pools, and the producers of the mutated ids, which are remembered up to 100,000 of them: after 8,000, 32,000
-    /// and 96,000 inputs 32, 77 and 88 MB stay.</summary>
+    /// <summary>Covers a node's pools, and the state of up to 100,000 mutated producer IDs. After 8,000, 32,000 and 96,000 inputs, 32, 77 and 88 MB are retained.</summary>
     public override long GrowthMax => 160L * 1024 * 1024;
 
     private NodeUnderFire Node
@@ -69,7 +68,7 @@ internal sealed class NodeBatchTarget : FuzzTarget
 
     public override void Inspect() => Node.Inspect(new HashSet<string> { Topic });
 
-    /// <summary>The client's part of it.</summary>
+    /// <summary>Covers only the client's allocations.</summary>
     public override long AllocatedMax(FuzzSeed seed, int inputBytes) => (10L * 1024 * 1024) + (100L * inputBytes);
 
     public override void Dispose()
@@ -78,12 +77,12 @@ internal sealed class NodeBatchTarget : FuzzTarget
         base.Dispose();
     }
 
-    /// <summary>But for the offset, the epoch and a largest time that was wrong, it is what was sent; and it can be looked for by time.</summary>
+    /// <summary>The stored batch must equal the sent one, except for the offset, the epoch and a corrected maximum timestamp. It must also be found by timestamp.</summary>
     private void Compare(byte[] sent, long offset)
     {
         if (BatchCheck.Check(sent, int.MaxValue, out var batch, out var times) != BatchError.None)
         {
-            throw new FuzzFailure("accepted: a batch that is none");
+            throw new FuzzFailure("accepted: an invalid batch");
         }
 
         BatchView.StampCreateTime(sent, times.Newest);

@@ -8,7 +8,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Frames of clients on the port of a node that runs: it answers or closes, and serves all others as before.</summary>
+/// <summary>Mutated requests on the Kafka port of a running node. It must respond or close the connection, and keep serving other clients.</summary>
 internal sealed class NodeTarget : FuzzTarget
 {
     private static readonly IReadOnlyList<FuzzSeed> Captured = TestData.Vectors("ActorBroker.Kafka.Tests/Vectors", "req-");
@@ -51,7 +51,7 @@ internal sealed class NodeTarget : FuzzTarget
 
     public override IReadOnlyList<FuzzSeed> Seeds { get; }
 
-    /// <summary>Groups, their positions and producers that were named stay for a while, as they should.</summary>
+    /// <summary>The groups, committed offsets and producers that the requests create are legitimately retained for a while.</summary>
     public override long GrowthMax => 256L * 1024 * 1024;
 
     private NodeUnderFire Node
@@ -68,7 +68,7 @@ internal sealed class NodeTarget : FuzzTarget
         }
     }
 
-    /// <summary>Mostly with a length that fits, so that the node reads on.</summary>
+    /// <summary>Usually fixes the length, so that the node parses the frame.</summary>
     public override byte[] Repair(FuzzSeed seed, byte[] input, Random random)
     {
         if (input.Length >= FrameReader.LengthBytes && random.Next(8) > 0)
@@ -83,7 +83,7 @@ internal sealed class NodeTarget : FuzzTarget
 
     public override void Inspect() => Node.Inspect(_topics);
 
-    /// <summary>It works on its own threads; its memory is looked at as a whole.</summary>
+    /// <summary>The node allocates on its own threads, so only its total growth is checked.</summary>
     public override long AllocatedMax(FuzzSeed seed, int inputBytes) => 1 << 20;
 
     public override void Dispose()

@@ -10,13 +10,13 @@ using Akka.Event;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>A node in this process, a topic that nobody mutates anything about, and who listens for actors that fail.</summary>
-/// <remarks>Blocks: a target is tried by one thread, one input after the other.</remarks>
+/// <summary>An in-process node, with a canary topic that no mutated request touches, and a listener for actor failures.</summary>
+/// <remarks>Its methods block, because a target runs its inputs sequentially on one thread.</remarks>
 internal sealed class NodeUnderFire : IDisposable
 {
     public const string Kept = "kept-by-a-healthy-client";
 
-    /// <summary>The setting of a user whose password nobody knows.</summary>
+    /// <summary>The setting for an administrator whose hash matches no known password.</summary>
     public const string Administrator = "broker.security.administrators.admin=SCRAM-SHA-256$4096:AQIDBA==$gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=:gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(25);
@@ -42,10 +42,10 @@ internal sealed class NodeUnderFire : IDisposable
         }).GetAwaiter().GetResult();
         var listener = _node.System.ActorOf(Props.Create(() => new Listener(this)));
         _node.System.EventStream.Subscribe(listener, typeof(Error));
-        With(client => client.CreateTopicAsync(Kept, 1, ("retention.ms", "-1")));    // its records are dated long ago
+        With(client => client.CreateTopicAsync(Kept, 1, ("retention.ms", "-1")));    // its records have old timestamps
     }
 
-    /// <summary>Part of the paths of the actors whose errors count.</summary>
+    /// <summary>Only errors from actors whose path contains this text count.</summary>
     public string Watched { get; init; } = "";
 
     public string AkkaAddress => _node.AkkaAddress;
@@ -56,7 +56,7 @@ internal sealed class NodeUnderFire : IDisposable
 
     public T Ask<T>(IRequest request, short version) where T : IResponse => With(client => client.AskAsync<T>(request, version));
 
-    /// <summary>Sends bytes, and waits until the node has nothing more to say and closes.</summary>
+    /// <summary>Sends bytes, and reads until the node closes the connection.</summary>
     public void Send(byte[] bytes)
     {
         using var client = new TcpClient { NoDelay = true, ReceiveTimeout = (int)Patience.TotalMilliseconds };
@@ -72,15 +72,15 @@ internal sealed class NodeUnderFire : IDisposable
         }
         catch (SocketException closed) when (closed.SocketErrorCode != SocketError.TimedOut && closed.SocketErrorCode != SocketError.WouldBlock)
         {
-            // It was closed in the middle, as it may be.
+            // The node may close the connection at any point.
         }
         catch (SocketException)
         {
-            throw new FuzzFailure("no end: the node neither answers nor closes");
+            throw new FuzzFailure("no end: the node neither responds nor closes");
         }
     }
 
-    /// <summary>The node serves, has what was acknowledged, and no actor failed; what mutated requests created goes.</summary>
+    /// <summary>Checks that the node serves requests, has all acknowledged records and had no actor failure. Deletes the topics that mutated requests created.</summary>
     public void Inspect(IReadOnlySet<string> topics)
     {
         if (!_errors.IsEmpty)

@@ -7,7 +7,7 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Requests of nodes, from somebody who is none: whatever is said, nobody is let in.</summary>
+/// <summary>Peer RPCs from a client without the cluster's key. None may authenticate it.</summary>
 internal sealed class PeerLinkTarget : FuzzTarget
 {
     private readonly PeerKey _key = new(new byte[PeerKey.Bytes]);
@@ -40,7 +40,7 @@ internal sealed class PeerLinkTarget : FuzzTarget
         }
         else if (request is PeerProofRequest proof && (gate.LetIn(proof) || gate.Peer is not null))
         {
-            throw new FuzzFailure($"{nameof(ApiKey.PeerProof)}: somebody was let in");
+            throw new FuzzFailure($"{nameof(ApiKey.PeerProof)}: a peer was authenticated without the key");
         }
     }
 

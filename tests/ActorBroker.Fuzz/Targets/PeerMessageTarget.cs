@@ -6,7 +6,7 @@ using ActorBroker.Tests.Controller;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>What nodes tell each other about metadata, moves and copies.</summary>
+/// <summary>The messages between nodes about metadata, reassignments and replicas.</summary>
 internal sealed class PeerMessageTarget : FuzzTarget
 {
     private readonly ControllerSerializer _serializer = new(null!) { IsForLinks = true };
@@ -20,7 +20,7 @@ internal sealed class PeerMessageTarget : FuzzTarget
 
     public override IReadOnlyList<byte[]> Words => JsonWords.All;
 
-    /// <summary>Mostly with a length of the JSON that fits it.</summary>
+    /// <summary>Usually adjusts the JSON's length prefix.</summary>
     public override byte[] Repair(FuzzSeed seed, byte[] input, Random random)
     {
         if (input.Length >= 4 && random.Next(4) > 0)
@@ -40,10 +40,10 @@ internal sealed class PeerMessageTarget : FuzzTarget
         }
         catch (SerializationException)
         {
-            // Refused, as it may be.
+            // Rejecting the input is allowed.
         }
     }
 
-    /// <summary>The error's message has a part of the JSON, and the message is written again.</summary>
+    /// <summary>The exception message quotes part of the JSON, and a valid message is serialized again.</summary>
     public override long AllocatedMax(FuzzSeed seed, int inputBytes) => 2 * base.AllocatedMax(seed, inputBytes);
 }

@@ -8,7 +8,7 @@ using ActorBroker.Tests.Controller;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>What replicas of partitions tell each other: it is read as something that a replica may be told, or refused.</summary>
+/// <summary>Raft messages between replicas. Each must be rejected, or match the link's sender and receiver.</summary>
 internal sealed class ReplicaMailTarget : FuzzTarget
 {
     public override string Name => "replica-mails";

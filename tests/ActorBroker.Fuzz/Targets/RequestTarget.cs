@@ -5,7 +5,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Frames of clients, from the length to the last field.</summary>
+/// <summary>Request frames, from the length to the last field.</summary>
 internal sealed class RequestTarget : FuzzTarget
 {
     private const int FrameBytesMax = 1 << 20;
@@ -25,7 +25,7 @@ internal sealed class RequestTarget : FuzzTarget
             throw new FuzzFailure($"frame: {length} bytes in {input.Length}");
         }
 
-        // Also what the length would have kept out.
+        // Also decode the frames that the length check would have rejected.
         var reader = new WireReader(input.AsMemory(Math.Min(FrameReader.LengthBytes, input.Length)));
         if (RequestHeader.TryRead(ref reader, out var header) && RequestDecoder.Decode(header, ref reader) is { } body && reader.Error == WireError.None
             && ApiVersions.Known(header.Key) is { } known && header.Version >= known.Min && header.Version <= known.Max
@@ -35,7 +35,7 @@ internal sealed class RequestTarget : FuzzTarget
         }
     }
 
-    /// <summary>What was read without an error is a message: it can be written, and read again to its end.</summary>
+    /// <summary>A request that was decoded without an error must round-trip.</summary>
     private static void EncodeAgain(RequestHeader header, Kafka.Messages.IRequest body)
     {
         using var writer = new WireWriter();
@@ -48,6 +48,6 @@ internal sealed class RequestTarget : FuzzTarget
         }
     }
 
-    /// <summary>Twice: read, and written again.</summary>
+    /// <summary>Doubled, because the request is also encoded again.</summary>
     public override long AllocatedMax(FuzzSeed seed, int inputBytes) => 2 * base.AllocatedMax(seed, inputBytes);
 }

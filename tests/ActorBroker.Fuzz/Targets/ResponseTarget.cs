@@ -7,7 +7,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Answers of a broker, as the command line tool reads them.</summary>
+/// <summary>Response frames, as the command line tool decodes them.</summary>
 internal sealed class ResponseTarget : FuzzTarget
 {
     private const string Folder = "ActorBroker.Kafka.Tests/Vectors";

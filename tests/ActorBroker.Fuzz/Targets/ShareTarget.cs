@@ -27,7 +27,7 @@ internal sealed class ShareTarget : FuzzTarget
 
     public override IReadOnlyList<FuzzSeed> Seeds => Frames;
 
-    /// <summary>Groups that were named never expire.</summary>
+    /// <summary>The groups that the requests create never expire.</summary>
     public override long GrowthMax => 256L * 1024 * 1024;
 
     public override long AllocatedMax(FuzzSeed seed, int inputBytes) => (1 << 20) + base.AllocatedMax(seed, inputBytes);

@@ -14,9 +14,8 @@ using ActorBroker.Tests.Replication;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>The small files of a node: events of actors, known peers, and the snapshot of the metadata.</summary>
-/// <remarks>Events that are read are those that were written, from the first on; or the file is refused. A snapshot of the metadata that is
-/// read can be begun with.</remarks>
+/// <summary>A node's small files: persisted actor events, known peers and the metadata snapshot.</summary>
+/// <remarks>The events read must be among those written, or the file must be rejected. A metadata snapshot that is accepted must be usable for startup.</remarks>
 internal sealed class StateFilesTarget : FuzzTarget
 {
     private static readonly StateEvent[] Events =
@@ -30,7 +29,7 @@ internal sealed class StateFilesTarget : FuzzTarget
 
     public override IReadOnlyList<byte[]> Words => JsonWords.All;
 
-    /// <summary>Half of the snapshots with a right checksum: JSON that a newer version wrote is not damage.</summary>
+    /// <summary>Recomputes the checksum of half the snapshots, because unexpected JSON from a newer version has a valid one.</summary>
     public override byte[] Repair(FuzzSeed seed, byte[] input, Random random)
     {
         if (seed.Name is "snapshot" && input.Length > 24 && random.Next(2) == 0)
@@ -63,13 +62,13 @@ internal sealed class StateFilesTarget : FuzzTarget
         }
         catch (LogCorruptException)
         {
-            // Refused, with the file and the place.
+            // Rejected, with an error that names the file and the position.
         }
     }
 
     public override long AllocatedMax(FuzzSeed seed, int inputBytes) => 4 * base.AllocatedMax(seed, inputBytes);
 
-    /// <summary>What is read was written, in its order; and what is written then is there.</summary>
+    /// <summary>Every event read must have been written, and a subsequent write must be readable.</summary>
     private static void TryEvents(byte[] input)
     {
         var disk = new MemoryDisk();

@@ -5,13 +5,13 @@ using ActorBroker.Fuzz.Running;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Connections to a port, one for each input. Their answers are read later, all together: whoever is refused is made to wait.</summary>
+/// <summary>Unauthenticated connections to a port, one per input. The responses are read later in bulk, because the node delays rejections.</summary>
 internal sealed class Strangers(int port) : IDisposable
 {
     private readonly Queue<(Socket Socket, byte[] Input)> _open = new();
     private readonly byte[] _buffer = new byte[16 * 1024];
 
-    /// <summary>The port forgets a request whose sender has closed its side: that is done when an answer has begun.</summary>
+    /// <summary>Keeps the sending side open until a response starts, for a port that drops the requests of a half-closed connection.</summary>
     public bool WaitsForAnswer { get; init; }
 
     public void Send(byte[] input)
@@ -27,16 +27,16 @@ internal sealed class Strangers(int port) : IDisposable
     }
 
     /// <summary>Reads each connection to its end.</summary>
-    /// <param name="forbidden">What no answer may hold.</param>
+    /// <param name="forbidden">Texts that no response may contain.</param>
     public void HearAll(params string[] forbidden)
     {
         while (_open.TryDequeue(out var next))
         {
             using var socket = next.Socket;
-            var answer = Hear(socket) ?? throw new FuzzFailure($"no end: the node neither answers nor closes after {Convert.ToHexString(next.Input)}");
+            var answer = Hear(socket) ?? throw new FuzzFailure($"no end: the node neither responds nor closes after {Convert.ToHexString(next.Input)}");
             if (Array.Find(forbidden, text => answer.Contains(text, StringComparison.Ordinal)) is { } told)
             {
-                throw new FuzzFailure($"a stranger is told '{told}': after {Convert.ToHexString(next.Input)}");
+                throw new FuzzFailure($"an unauthenticated client received '{told}': after {Convert.ToHexString(next.Input)}");
             }
         }
     }
@@ -54,11 +54,11 @@ internal sealed class Strangers(int port) : IDisposable
         }
         catch (SocketException)
         {
-            // The node has closed already, as it may.
+            // The node may already have closed the connection.
         }
     }
 
-    /// <returns>Null: there is no end.</returns>
+    /// <returns>Null if the read timed out.</returns>
     private string? Hear(Socket socket)
     {
         var answer = "";

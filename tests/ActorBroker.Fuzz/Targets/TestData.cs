@@ -3,13 +3,13 @@ using ActorBroker.Fuzz.Running;
 
 namespace ActorBroker.Fuzz.Targets;
 
-/// <summary>Right bytes that the other test projects hold, found beside the sources.</summary>
+/// <summary>Valid inputs from the source folders of the other test projects.</summary>
 internal static class TestData
 {
     private static readonly string Tests = FolderOfTests();
 
-    /// <summary>The folders of hex files of a project: vectors that clients sent or took.</summary>
-    /// <param name="folder">Below tests.</param>
+    /// <summary>A project's test vectors: bytes that real clients sent or accepted.</summary>
+    /// <param name="folder">Relative to the tests folder.</param>
     public static IReadOnlyList<FuzzSeed> Vectors(string folder, string prefix) =>
     [
         .. Directory.EnumerateDirectories(Path.Combine(Tests, folder), prefix + "*").Order(StringComparer.Ordinal)
