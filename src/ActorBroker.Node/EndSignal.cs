@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Node;
 
-/// <summary>SIGTERM or SIGINT: while this lives they do not end the process, but ask it to end.</summary>
+/// <summary>Turns SIGTERM and SIGINT into a graceful shutdown request until it is disposed.</summary>
 internal sealed class EndSignal : IDisposable
 {
     private readonly CancellationTokenSource _end = new();

@@ -26,7 +26,7 @@ internal sealed record MetricName(string Text, string Type, string Help)
     /// <summary>With letters, digits and underscores only.</summary>
     public static string Plain(string name) => string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'));
 
-    /// <summary>Null: it is not named. What is counted stands in braces.</summary>
+    /// <summary>Returns null for a unit that adds no suffix, such as a count in braces.</summary>
     private static string? UnitOf(string? unit) => unit switch
     {
         null or "" or "1" => null,

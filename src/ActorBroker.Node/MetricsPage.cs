@@ -3,9 +3,8 @@ using System.Diagnostics.Metrics;
 
 namespace ActorBroker.Node;
 
-/// <summary>All that some meters of this process measure, as a page in Prometheus' text format.</summary>
-/// <remarks>Any thread. What is observed when somebody asks goes straight into the page, and is kept nowhere: what is gone is gone from the next page, and very many
-/// series cost nothing between two. What is told when it happens is added up in <see cref="ToldMetric"/>.</remarks>
+/// <summary>Renders the given meters in Prometheus' text format.</summary>
+/// <remarks>Thread-safe. Observable instruments are written straight into the page, so stale series disappear and nothing is kept between scrapes. Other instruments are aggregated in <see cref="ToldMetric"/>.</remarks>
 internal sealed class MetricsPage : IDisposable
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
@@ -33,7 +32,7 @@ internal sealed class MetricsPage : IDisposable
         _listener.Start();
     }
 
-    /// <returns>To be disposed of.</returns>
+    /// <returns>The page, which the caller must dispose.</returns>
     public PageWriter Write()
     {
         var page = new PageWriter();
@@ -46,7 +45,7 @@ internal sealed class MetricsPage : IDisposable
             }
             catch (AggregateException)
             {
-                // An instrument that cannot be read is not on the page; all others are.
+                // Omit the instruments that failed and keep the rest.
             }
 
             _page = null;

@@ -6,7 +6,7 @@ namespace ActorBroker.Node;
 /// <summary>The command line of the node program.</summary>
 internal static class NodeCommand
 {
-    /// <summary>The file that is read when none is named and it is there.</summary>
+    /// <summary>Read, if it exists, when no configuration file is given.</summary>
     private const string DefaultConfigFile = "broker.hocon";
 
     public static async Task<int> RunAsync(string[] args, TextWriter output, TextWriter errors)

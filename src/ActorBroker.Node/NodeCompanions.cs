@@ -1,6 +1,6 @@
 namespace ActorBroker.Node;
 
-/// <summary>What runs beside a broker that is ready, as its client: connectors, and the routes of the HTTP port. Each begins with its first use.</summary>
+/// <summary>The services that run as clients of a ready broker: connectors and the HTTP APIs. Each starts on first use.</summary>
 internal sealed class NodeCompanions : IAsyncDisposable
 {
     private readonly NodeHttpServer? _health;
@@ -22,7 +22,7 @@ internal sealed class NodeCompanions : IAsyncDisposable
         health?.Apis = _apis;
     }
 
-    /// <summary>Before the broker ends.</summary>
+    /// <summary>Must be called before the broker stops.</summary>
     public async ValueTask DisposeAsync()
     {
         _health?.Apis = null;

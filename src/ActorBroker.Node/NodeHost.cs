@@ -4,11 +4,10 @@ using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.Node;
 
-/// <summary>Runs one node until the process is told to end.</summary>
+/// <summary>Runs one node until the process receives a shutdown signal.</summary>
 internal static class NodeHost
 {
-    /// <summary>Starts, says so in one line, waits for SIGTERM or SIGINT, stops with all data flushed. A node that the others have gone on without is
-    /// started again, and so is one that has failed.</summary>
+    /// <summary>Starts the node, prints a ready line, waits for SIGTERM or SIGINT, then flushes and stops. Restarts a node that has failed or that the cluster has downed.</summary>
     /// <exception cref="NodeStartException">The node cannot start, or keeps failing.</exception>
     public static async Task RunAsync(BrokerNodeOptions options, TextWriter output)
     {
@@ -28,8 +27,8 @@ internal static class NodeHost
         }
     }
 
-    /// <param name="outage">What has ended its last life, which could not be written then.</param>
-    /// <returns>Why it is to be started again; null: it was told to stop.</returns>
+    /// <param name="outage">The outage that ended the previous run, which could not be recorded then.</param>
+    /// <returns>The reason to restart, or null if a stop was requested.</returns>
     private static async Task<string?> RunOnceAsync(
         BrokerNodeOptions options, StrongBox<CausalEvent?> outage, FailureBudget failures, TextWriter output, EndSignal end)
     {
@@ -83,7 +82,7 @@ internal static class NodeHost
             $"the node failed more than {FailureBudget.RestartsMax} times in {FailureBudget.Window.TotalMinutes} minutes: {failure}"),
     };
 
-    /// <summary>The broker and its HTTP port, or neither. Side by side, since each keeps a core busy with compiling.</summary>
+    /// <summary>Starts both the broker and its HTTP port, or neither. They start in parallel, because each keeps a core busy with JIT compilation.</summary>
     private static async Task<(BrokerNode Node, NodeHttpServer? Health)> StartAsync(BrokerNodeOptions options, CancellationToken end)
     {
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(end);
@@ -101,7 +100,7 @@ internal static class NodeHost
                 await node.DisposeAsync().ConfigureAwait(false);
             }
 
-            // Where both have failed, it is always the port that is told of.
+            // If both failed, the HTTP port's error is reported.
             if (await listening.ConfigureAwait(false) is { } health)
             {
                 await health.DisposeAsync().ConfigureAwait(false);
@@ -132,7 +131,7 @@ internal static class NodeHost
         }
     }
 
-    /// <summary>As a browser on this machine takes it, which cannot go to the address that stands for all.</summary>
+    /// <summary>The console's URL for a local browser, which cannot open a wildcard address.</summary>
     private static string ConsoleOf(BrokerSettings settings, string address)
     {
         var place = HostAddress.IsAny(settings.HttpHost) ? $"localhost{address[address.LastIndexOf(':')..]}" : address;

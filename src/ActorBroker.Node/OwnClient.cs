@@ -7,11 +7,11 @@ using Akka.Configuration.Hocon;
 
 namespace ActorBroker.Node;
 
-/// <summary>The program as a client of a cluster, in a small actor system of its own that is made when it is first needed.</summary>
+/// <summary>The process's internal client. It runs in a small separate actor system, which is created on first use.</summary>
 /// <remarks>Any thread.</remarks>
-/// <param name="config">The program's: <c>actorbroker.client</c> and the level of the log are taken from it.</param>
-/// <param name="bootstrap">Contact points with commas between them, for settings that name none.</param>
-/// <param name="name">Of the actor system, and so of the client.</param>
+/// <param name="config">Supplies <c>actorbroker.client</c> and the log level.</param>
+/// <param name="bootstrap">Comma-separated contact points, used if none are configured.</param>
+/// <param name="name">The name of the actor system and the client.</param>
 internal sealed class OwnClient(Config config, string bootstrap, string name) : IAsyncDisposable
 {
     private const string Small = $$"""
@@ -24,13 +24,13 @@ internal sealed class OwnClient(Config config, string bootstrap, string name) : 
     private ActorSystem? _system;
     private bool _hasEnded;
 
-    /// <summary>Dialled in place of the contact point: what a node advertises may not lead to it from within its container.</summary>
+    /// <summary>Used instead of the contact point, because the advertised address may be unreachable from inside a container.</summary>
     public string? Shortcut { get; init; }
 
-    /// <summary>Dates the records that it writes.</summary>
+    /// <summary>The clock for record timestamps.</summary>
     public TimeProvider Clock { get; init; } = TimeProvider.System;
 
-    /// <exception cref="ObjectDisposedException">The program ends.</exception>
+    /// <exception cref="ObjectDisposedException">The process is shutting down.</exception>
     public ActorSystem System
     {
         get

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace ActorBroker.Node;
 
-/// <summary>Lines of Prometheus' text format, in memory that is given back when the page is disposed of.</summary>
+/// <summary>Writes Prometheus' text format into a pooled buffer, which is returned on disposal.</summary>
 internal sealed class PageWriter : IDisposable
 {
     private const int NumberBytesMax = 32;
@@ -28,7 +28,7 @@ internal sealed class PageWriter : IDisposable
     }
 
     /// <summary>A series' name with its labels; its value follows.</summary>
-    /// <param name="bound">Of a histogram's bucket.</param>
+    /// <param name="bound">The upper bound of a histogram bucket.</param>
     public void WriteSeries(string name, ReadOnlySpan<KeyValuePair<string, object?>> tags, string suffix = "", double? bound = null)
     {
         Write(name);

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace ActorBroker.Node;
 
-/// <summary><c>force-new-quorum NODE …</c>: lets the cluster go on from this node when most others are lost for good.</summary>
+/// <summary><c>force-new-quorum NODE …</c>: unsafe recovery from this node after most nodes are permanently lost.</summary>
 internal static class RescueCommand
 {
     /// <param name="options">What the node is started with.</param>

@@ -3,8 +3,8 @@ using System.Diagnostics.Metrics;
 
 namespace ActorBroker.Node;
 
-/// <summary>Adds up what a counter or a histogram tells, one series for each combination of tags.</summary>
-/// <remarks>Any thread. For few series: they are looked through.</remarks>
+/// <summary>Aggregates the measurements of a counter or histogram, with one series per combination of tags.</summary>
+/// <remarks>Thread-safe. Suits few series, because lookup is linear.</remarks>
 internal sealed class ToldMetric(Instrument instrument)
 {
     private readonly MetricName _name = MetricName.Of(instrument);

@@ -8,11 +8,11 @@ using OpenTelemetry.Trace;
 
 namespace ActorBroker.Node;
 
-/// <summary>Sends a node's spans to an OTLP receiver. The one place that knows OpenTelemetry: a node without traces never loads it.</summary>
-/// <remarks>Spans wait in a bounded queue for a thread of the exporter's own; what finds no room there is dropped.</remarks>
+/// <summary>Exports a node's spans over OTLP. Only this class references OpenTelemetry, so a node without tracing never loads it.</summary>
+/// <remarks>Spans wait in a bounded queue for the exporter's thread, and are dropped when it is full.</remarks>
 internal static class TraceExport
 {
-    /// <returns>Sends what waits, and ends.</returns>
+    /// <returns>A handle whose disposal flushes and stops the exporter.</returns>
     public static IDisposable Start(TraceSettings settings, BrokerNode node)
     {
         var options = new OtlpExporterOptions
@@ -29,7 +29,7 @@ internal static class TraceExport
             .Build();
     }
 
-    /// <summary>OpenTelemetry keeps its failures to itself.</summary>
+    /// <summary>Logs export failures, which OpenTelemetry hides.</summary>
     private sealed class TellingExporter(OtlpExporterOptions options, ILoggingAdapter log) : OtlpTraceExporter(options)
     {
         private readonly LogGate _lines = new(TimeProvider.System, TimeSpan.FromMinutes(1));

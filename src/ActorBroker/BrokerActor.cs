@@ -26,10 +26,10 @@ using Akka.Event;
 
 namespace ActorBroker;
 
-/// <summary>Command: tell when the node serves clients. Answered by <see cref="BrokerReady"/>.</summary>
+/// <summary>Command: reply with <see cref="BrokerReady"/> when the node serves clients.</summary>
 internal sealed record AwaitReady;
 
-/// <summary>Reply: clients are served; every partition is led, or fenced.</summary>
+/// <summary>Reply: the node serves clients, and its partitions have leaders, have failed, or were waited for long enough.</summary>
 internal sealed record BrokerReady(IClusterMetadata Metadata, NodeServices Services);
 
 /// <summary>Command: stop serving, flush and close everything. Answered by <see cref="BrokerStopped"/>.</summary>
@@ -38,27 +38,27 @@ internal sealed record StopBroker;
 /// <summary>Reply: all data is flushed, all files are closed.</summary>
 internal sealed record BrokerStopped;
 
-/// <summary>Event: a test has moved the clock. What is looked at at intervals is looked at now.</summary>
+/// <summary>Event: a test has advanced the clock, so periodic checks run now.</summary>
 internal sealed record ClockMoved;
 
-/// <summary>What a node's actors and its owner both look at.</summary>
-/// <param name="Faults">Null: nothing goes wrong on purpose.</param>
-/// <param name="Meter">Null: nobody wants to see the node's numbers.</param>
+/// <summary>State shared between a node's actors and its owner.</summary>
+/// <param name="Faults">Null if fault injection is off.</param>
+/// <param name="Meter">Null if metrics are off.</param>
 internal sealed record NodeViews(PublishedImage Image, PartitionDirectory Directory, NodeFaults? Faults, BrokerMeter? Meter = null);
 
-/// <summary>What comes to a node from outside, beside its disk, its clock and its clients; a simulation gives others.</summary>
-/// <param name="Members">Of the actor that tells the transport who is there: <see cref="MembersSeen"/>.</param>
+/// <summary>A node's external dependencies other than disk, clock and clients. The simulation substitutes them.</summary>
+/// <param name="Members">Creates the actor that sends <see cref="MembersSeen"/> to the transport.</param>
 /// <param name="Random">Used by the controller alone.</param>
-/// <param name="NewId">Each time another one, on all nodes.</param>
+/// <param name="NewId">Returns IDs that are unique across the cluster.</param>
 internal sealed record NodeSurroundings(Props Members, PeerIdentity Identity, Random Random, Func<Guid> NewId)
 {
     public ClientSecurity Security { get; init; } = ClientSecurity.Open;
 }
 
-/// <summary>Guardian of a node: starts controller, partitions, coordinators and the front door in order, and stops them in the other.</summary>
+/// <summary>The node's root actor. Starts the controller, partitions, coordinators and listeners in order, and stops them in reverse.</summary>
 internal sealed class BrokerActor : ReceiveActor, IWithTimers
 {
-    /// <summary>How long a node that serves clients waits for leaders before it is called ready. One partition that cannot have any must not look like a node that does not start.</summary>
+    /// <summary>How long readiness waits for leaders. One leaderless partition must not look like a failed start.</summary>
     private static readonly TimeSpan LeadersPatience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LeadershipsInterval = TimeSpan.FromSeconds(3);
     private readonly BrokerSettings _settings;
@@ -97,7 +97,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         BucketActor.Fence(storage.Bucket, image, settings.NodeId, Self);
         var events = _events = settings.KeepsEvents ? new EventTrail(Self, settings.NodeId, storage.Clock) : null;
 
-        // Here and below: Akka reads locals of one block out of an expression, and compiles whatever else is in it, which takes longer than all the rest.
+        // Props.Create reads plain locals of one block directly. It compiles any other expression, which would dominate the startup time.
         var (self, identity, disk, clock, interval) = (settings.NodeId, world.Identity, storage, storage.Clock, settings.RetentionCheckInterval);
         var (defaults, partitionSettings, cleaning, flushThreads) = (settings.TopicDefaults, settings.Partition, settings.Cleaning, settings.FlushThreads);
         Func<NodeId, NodeThrottle?> throttleOf = node => ThrottleOf(node, image);
@@ -210,7 +210,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _isControllerGone = false;
         if (_started is not null)
         {
-            return;    // the controller was restarted; everything else has gone on
+            return;    // the controller restarted; the other actors kept running
         }
 
         _started = started.Image;
@@ -265,14 +265,14 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Through which the audit log and the events get to their topics. Made when it is needed.</summary>
+    /// <summary>The internal gateway that writes audit entries and events to their topics. Created on first use.</summary>
     private IActorRef OwnDoor()
     {
         var (services, door) = (_services, _settings.Door);
         return _ownDoor ??= Context.ActorOf(Props.Create(() => new DoorActor(services, door, true)), "own-door");
     }
 
-    /// <summary>Made with the first event: it costs a start nothing.</summary>
+    /// <summary>Created for the first event, to keep startup fast.</summary>
     private IActorRef EventWriter()
     {
         if (_eventWriter is null)
@@ -331,7 +331,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Nobody waits for a partition whose disk has failed.</summary>
+    /// <summary>Readiness does not wait for a failed partition.</summary>
     private void OnFenced(PartitionFenced fenced)
     {
         _events?.AddFence(fenced);
@@ -354,7 +354,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         AnswerIfReady();
     }
 
-    /// <summary>Whether everybody knows that this node leads a partition, or that it does not: others lead it, or too few of them are there to elect anybody.</summary>
+    /// <summary>Whether readiness need not wait for a partition: the metadata shows this node's election or another leader, or too few replicas are online for an election.</summary>
     private bool IsKnown(ClusterImage image, TopicPartition name, LeaderEpoch? epoch) =>
         image.Partition(name) is not { } partition || partition.Leader != _settings.NodeId || partition.HasEmptiedMajority
         || (epoch is { } elected && partition.Epoch >= elected)
@@ -362,7 +362,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
     private static NodeThrottle? ThrottleOf(NodeId node, PublishedImage image) => image.Current.Nodes.GetValueOrDefault(node)?.Throttle;
 
-    /// <summary>Ready is a node when everybody knows that it leads what it has. What was counted of deleted topics is forgotten.</summary>
+    /// <summary>Drops the traffic counters of deleted topics, and checks whether the metadata now shows all of this node's leaderships.</summary>
     private void OnImage(ClusterImage image)
     {
         if (ReferenceEquals(image, _lastImage))
@@ -438,7 +438,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>What could be handed over is: clients go elsewhere.</summary>
+    /// <summary>Transfers the remaining leaderships after the node has left the cluster.</summary>
     private void OnLeft()
     {
         if (_stopClient is null || _hasLeft)
@@ -450,7 +450,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _partitions.Tell(new HandOverLeaderships());
     }
 
-    /// <summary>The other nodes have needed this one's listener until now.</summary>
+    /// <summary>The listener stops only now, because peers need it for the leadership transfers.</summary>
     private void OnHandedOver()
     {
         Context.Stop(_kafka);

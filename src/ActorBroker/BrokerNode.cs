@@ -28,10 +28,10 @@ namespace ActorBroker;
 /// <remarks>Any thread. Several may run in one process, each with its own data folder and ports.</remarks>
 public sealed class BrokerNode : IAsyncDisposable
 {
-    /// <summary>Name of the <see cref="System.Diagnostics.Metrics.Meter"/> that has the node's metrics, for an application's own OpenTelemetry: <c>AddMeter(BrokerNode.MeterName)</c>.</summary>
+    /// <summary>The name of the node's <see cref="System.Diagnostics.Metrics.Meter"/>, for OpenTelemetry: <c>AddMeter(BrokerNode.MeterName)</c>.</summary>
     public const string MeterName = BrokerMeter.Name;
 
-    /// <summary>Name of the <see cref="System.Diagnostics.ActivitySource"/> that has the spans of traced records, for the same: <c>AddSource(BrokerNode.ActivitySourceName)</c>.</summary>
+    /// <summary>The name of the <see cref="System.Diagnostics.ActivitySource"/> for record spans: <c>AddSource(BrokerNode.ActivitySourceName)</c>.</summary>
     public const string ActivitySourceName = RecordTraces.Name;
 
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
@@ -70,18 +70,18 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>The port that is listened on; never 0.</summary>
     public int KafkaPort { get; }
 
-    /// <summary>What a Kafka client takes as <c>bootstrap.servers</c>.</summary>
+    /// <summary>The value for a Kafka client's <c>bootstrap.servers</c>.</summary>
     public string Bootstrap => HostAddress.Text(KafkaHost, KafkaPort);
 
     /// <summary>The advertised address of each listener, starting with the default one.</summary>
     public IReadOnlyList<ListenerAddress> Advertised { get; }
 
-    /// <summary>What an Akka application takes as contact point: <c>akka.tcp://ActorBroker@host:port</c>.</summary>
+    /// <summary>The contact point for Akka applications: <c>akka.tcp://ActorBroker@host:port</c>.</summary>
     public string AkkaAddress => ((ExtendedActorSystem)System).Provider.DefaultAddress.ToString();
 
     public string DataFolder => _data.Path;
 
-    /// <summary>Ends when the node has stopped, also when it was not asked to: <see cref="WasExpelled"/>.</summary>
+    /// <summary>Completes when the node has stopped, on request or by itself (<see cref="WasExpelled"/>).</summary>
     public Task Ended => System.WhenTerminated;
 
     /// <summary>Whether the node ended by itself and must be restarted: the cluster downed it because it was unreachable,
@@ -95,18 +95,18 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <exception cref="InvalidOperationException">The node has a process of its own (<see cref="BrokerNodeOptions.IsEmbedded"/>).</exception>
     public NodeFaults Faults => _views.Faults ?? throw new InvalidOperationException("Faults are for nodes inside a test: this one was started with IsEmbedded = false.");
 
-    /// <summary>The topics that there are, each with its number of partitions.</summary>
+    /// <summary>The partition count of each topic.</summary>
     public IReadOnlyDictionary<string, int> Topics => _held.Topics;
 
-    /// <summary>What this node knows of the cluster; set when the node has been started.</summary>
+    /// <summary>This node's view of the cluster. Set after startup.</summary>
     internal IClusterMetadata Metadata { get; private set; } = null!;
 
-    /// <summary>How clients are let in, and taken down; set when the node has been started.</summary>
+    /// <summary>Client authentication, authorization and auditing. Set after startup.</summary>
     internal Sessions.ClientSecurity Clients => Services.Security;
 
     internal NodeBucket Bucket => NodeStorage.Of(System).Bucket;
 
-    /// <summary>What its sessions share.</summary>
+    /// <summary>The services that client sessions share.</summary>
     internal Sessions.NodeServices Services { get; private set; } = null!;
 
     /// <summary>Starts a node and waits until it serves clients.</summary>
@@ -150,7 +150,7 @@ public sealed class BrokerNode : IAsyncDisposable
         }
     }
 
-    /// <returns>Null: the others went on without this node before it was ready; it has to start again.</returns>
+    /// <returns>Null if the cluster downed this node before it was ready, so it must start again.</returns>
     private static async Task<BrokerNode?> TryStartAsync(
         BrokerNodeOptions options, Config config, BrokerSettings settings, DataFolder data, IReadOnlyList<string> warnings,
         CancellationToken cancellationToken)
@@ -224,7 +224,7 @@ public sealed class BrokerNode : IAsyncDisposable
     /// <summary>Returns a group's committed offset in a partition, or null.</summary>
     public Task<long?> CommittedAsync(string group, string topic, int partition = 0) => _held.CommittedAsync(group, new TopicPartition(topic, partition));
 
-    /// <summary>Ends when there is such a topic.</summary>
+    /// <summary>Completes when the topic exists.</summary>
     internal async Task AwaitTopicAsync(string topic, CancellationToken ct)
     {
         var found = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -290,7 +290,7 @@ public sealed class BrokerNode : IAsyncDisposable
 
         try
         {
-            // The others may have gone on without this node meanwhile, which ends it, too.
+            // The cluster may down this node meanwhile, which also terminates it.
             var stopped = _broker.Ask<BrokerStopped>(new StopBroker(), Settings.Cluster.LeaveTimeout + CloseTimeout);
             await await Task.WhenAny(stopped, System.WhenTerminated).ConfigureAwait(false);
         }
@@ -303,7 +303,7 @@ public sealed class BrokerNode : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await StopAsync().ConfigureAwait(false);
 
-    /// <summary>A member takes its leave of the others, for which they need a moment. One that knows that it is alone just ends.</summary>
+    /// <summary>Leaves the Akka cluster gracefully, which takes a moment. A sole member terminates at once.</summary>
     private static async Task EndAsync(ActorSystem system)
     {
         if (Akka.Cluster.Cluster.Get(system).State.Members.Count != 1)
@@ -385,8 +385,7 @@ public sealed class BrokerNode : IAsyncDisposable
     private static ListenerAddress[] AddressesOf(IEnumerable<SocketListener> listeners) =>
         [.. listeners.DistinctBy(listener => listener.Name).Select(listener => new ListenerAddress(listener.Name, listener.AdvertisedHost, listener.AdvertisedPort))];
 
-    /// <summary>Where other nodes reach this one's Kafka listeners: at the one with the name <c>peers</c>, if there is one. Else at the port of each on the
-    /// host where they reach its actor system, and only then where clients do: that may be a place which only clients can dial.</summary>
+    /// <summary>The addresses at which peers reach this node: the listener named <c>peers</c>, if there is one. Otherwise each listener's bound address (the Akka host for a wildcard) comes first, because the advertised address may be reachable only by clients.</summary>
     private static ImmutableArray<PeerPlace> PlacesOf(IReadOnlyList<SocketListener> listeners, string akkaHost)
     {
         var forPeers = listeners.Where(listener => listener.Name == "peers").ToArray();
@@ -395,7 +394,7 @@ public sealed class BrokerNode : IAsyncDisposable
         return [.. (forPeers.Length > 0 ? advertised : direct.Concat(advertised)).Distinct()];
     }
 
-    /// <summary>A system that cannot be made says so through whatever made it.</summary>
+    /// <summary>Reports the root cause, which Akka wraps in several exceptions.</summary>
     private static NodeStartException NotStarted(Exception failed, Config tcp)
     {
         var cause = failed;
@@ -412,7 +411,7 @@ public sealed class BrokerNode : IAsyncDisposable
 
 /// <summary>A node's state.</summary>
 /// <param name="Status"><c>ok</c>, or <c>degraded</c> when a partition has failed or has no leader, or the node's metadata cannot be written, or producers are refused.</param>
-/// <param name="Disk">Why producers are refused for want of room; null: they are not.</param>
+/// <param name="Disk">Why producers are rejected for lack of disk space, or null.</param>
 public sealed record NodeHealth(
     string Status, int NodeId, string ClusterId, string Kafka, int Topics, int Partitions, IReadOnlyList<FencedPartition> Fenced, string? Disk = null)
 {

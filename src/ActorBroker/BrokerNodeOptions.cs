@@ -38,7 +38,7 @@ public sealed record BrokerNodeOptions
     /// <summary>Called with the settings before startup. An exception aborts the start.</summary>
     public Func<BrokerSettings, Task>? Prepare { get; init; }
 
-    /// <summary>Reads the settings of the program around the node; those that it cannot use end the start as the node's own do.</summary>
+    /// <summary>Reads the host program's settings. An invalid one aborts the start, like a node setting.</summary>
     internal Action<Akka.Configuration.Config>? ReadMore { get; init; }
 
     /// <summary>The disk; null: the real one.</summary>

@@ -49,10 +49,10 @@ public sealed record BrokerSettings(
     DiskSpaceSettings Space,
     ClusterLimits Cluster)
 {
-    /// <summary>What <see cref="TopicDefaults"/> are where nobody has set anything.</summary>
+    /// <summary>The values of <see cref="TopicDefaults"/> in reference.conf.</summary>
     public TopicSettings BuiltInTopicDefaults { get; } = TopicSettings.ReadDefaults(new SettingsReader(NodeConfig.Defaults, "broker.log"));
 
-    /// <summary>Whether the node takes down what happens, and why.</summary>
+    /// <summary>Whether the node records events and their causes.</summary>
     public bool KeepsEvents { get; init; }
 
     internal ObjectStoreSettings ObjectStore { get => field ?? ObjectStoreSettings.Default; init; }
@@ -108,7 +108,7 @@ public sealed record BrokerSettings(
         return settings with { Kafka = settings.Kafka with { Described = [.. StaticNodeConfigs.Of(settings)], Groups = settings.Groups } };
     }
 
-    /// <summary>Half of it would look like all of it.</summary>
+    /// <summary>Rejects an incomplete security configuration, which would only look secure.</summary>
     private static void RequireWholeSecurity(IReadOnlyList<ListenerSettings> listeners, bool httpUsesTls, SecuritySettings security)
     {
         foreach (var listener in listeners)
@@ -140,13 +140,13 @@ public sealed record BrokerSettings(
     private static int ReadOpenFilesMax(SettingsReader at) =>
         at.Text("open-files-max") == "auto" ? OpenFileLimit.Sensible : at.Count("open-files-max", OpenFileLimit.Least, 100_000_000);
 
-    /// <summary>A node that misread where the others are would found a cluster of its own.</summary>
+    /// <summary>Validates the seeds, because a node that misread them would form a separate cluster.</summary>
     private static void RequireSeeds(Config config)
     {
         const string Seeds = "akka.cluster.seed-nodes";
         var example = $"akka.tcp://{NodeConfig.SystemName}@host:port";
         var seeds = config.GetValue(Seeds);
-        if (!seeds.IsArray() && seeds.GetString() is { Length: > 0 } text)    // an empty list is none to Akka
+        if (!seeds.IsArray() && seeds.GetString() is { Length: > 0 } text)    // Akka does not report an empty list as an array
         {
             throw new SettingsException(Seeds, $"{Seeds} = {text} is not a list. Write [\"{example}\"].");
         }

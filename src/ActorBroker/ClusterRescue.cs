@@ -13,12 +13,11 @@ using ActorBroker.Storage;
 
 namespace ActorBroker;
 
-/// <summary>Lets a cluster go on that has lost most of the nodes that keep its metadata, for good: from what one node has, which is stopped meanwhile.</summary>
-/// <remarks>Nobody else can be asked, so it is a person who knows that the others are gone. What is written is what the metadata leader would write: the lost nodes are
-/// given up, and partitions that cannot elect a leader without them go on with what is left.</remarks>
+/// <summary>Forces a new metadata quorum from one stopped node, after most voters are permanently lost.</summary>
+/// <remarks>Only the operator can know that the other nodes are gone. This writes what the metadata leader would: it removes the lost nodes, and lets partitions without a majority continue with their remaining replicas.</remarks>
 public sealed class ClusterRescue : IDisposable
 {
-    /// <summary>More than there can have been elections that this node has not heard of.</summary>
+    /// <summary>Exceeds the number of elections that this node can have missed.</summary>
     private const int EpochsUnknown = 1000;
 
     private static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(2);
@@ -40,7 +39,7 @@ public sealed class ClusterRescue : IDisposable
         _self = state.Image.Nodes.GetValueOrDefault(self) ?? throw new NodeStartException($"node {self} has not been part of the cluster yet: its metadata does not name it");
         _lost = [.. lost.Distinct().Select(node => state.Image.Nodes.GetValueOrDefault(new NodeId(node))
             ?? throw new NodeStartException($"there is no node {node}: node {self} knows nodes {Names(state.Image.Nodes.Values)}"))];
-        RequireNeed(StateOf(last), lost);    // after the ids are checked: a mistyped one is no reason to say that there is no need
+        RequireNeed(StateOf(last), lost);    // after checking the IDs, so that a typo is reported as one
         if (_lost.Contains(_self))
         {
             throw new NodeStartException($"node {self} cannot be listed as lost: name the nodes that are lost");
@@ -67,12 +66,12 @@ public sealed class ClusterRescue : IDisposable
         ];
     }
 
-    /// <summary>What will be done, and what is lost by it: lines for people.</summary>
+    /// <summary>Describes for the operator what will be done and lost.</summary>
     public IReadOnlyList<string> Plan { get; }
 
-    /// <param name="options">Those that the node is started with.</param>
-    /// <param name="lost">Numbers of the nodes that do not come back.</param>
-    /// <exception cref="NodeStartException">The node runs, or has nothing to go on with, or there is no need; the message says which.</exception>
+    /// <param name="options">The options that the node normally starts with.</param>
+    /// <param name="lost">The IDs of the permanently lost nodes.</param>
+    /// <exception cref="NodeStartException">The node is running, has no usable metadata, or needs no recovery.</exception>
     public static ClusterRescue Open(BrokerNodeOptions options, IReadOnlyCollection<int> lost)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -123,7 +122,7 @@ public sealed class ClusterRescue : IDisposable
         }
     }
 
-    /// <summary>A node that is said to be lost, and answers where its clients reach it; null: none does.</summary>
+    /// <summary>Returns a supposedly lost node that accepts connections at its client address, or null.</summary>
     public async Task<int?> FindAliveAsync()
     {
         foreach (var node in _lost)
@@ -136,15 +135,15 @@ public sealed class ClusterRescue : IDisposable
             }
             catch (Exception gone) when (gone is IOException or OperationCanceledException)
             {
-                // As it was said.
+                // Unreachable, as expected.
             }
         }
 
         return null;
     }
 
-    /// <summary>Does it. Interrupted, it can be begun again. Afterwards the node is started as always.</summary>
-    /// <exception cref="NodeStartException">The disk refused.</exception>
+    /// <summary>Performs the recovery. It can be repeated after an interruption. Afterwards the node starts normally.</summary>
+    /// <exception cref="NodeStartException">The metadata cannot be written.</exception>
     public void CarryOut()
     {
         try
@@ -153,7 +152,7 @@ public sealed class ClusterRescue : IDisposable
             var epoch = checked(Math.Max(state.Epoch, _store.Log.LastEpoch.Value) + EpochsUnknown);
             var alone = state.ToHardState().Alone(new ReplicaId(_self.Id.Value, state.Incarnation), epoch);
             var next = ReplicaState.Of(state.GroupId, state.Incarnation, alone, state.Boot);
-            // First who decides, then what: with the records alone, this node could have the others follow it.
+            // Write the membership first: with only the records, this node could win an election among the old voters.
             _states.Write([_last with { SequenceNr = _last.SequenceNr + 1, IsWhole = true, Manifest = StateSerializer.ManifestOf(next), Payload = StateSerializer.Write(next) }]);
             _states.Close();
             _store.Append(_events, new LeaderEpoch(epoch));
@@ -173,7 +172,7 @@ public sealed class ClusterRescue : IDisposable
         _data.Dispose();
     }
 
-    /// <summary>Most of those who keep the metadata must be lost: otherwise the others go on by themselves, and know more.</summary>
+    /// <summary>Requires that the majority of voters is lost. Otherwise the rest still form a quorum, and may have newer metadata.</summary>
     private static void RequireNeed(ReplicaState state, IReadOnlyCollection<int> lost)
     {
         var voters = state.Memberships[^1].Voters;

@@ -5,26 +5,26 @@ using ActorBroker.Sessions.Rights;
 
 namespace ActorBroker;
 
-/// <summary>Who has sent a request to a node's HTTP port. The node acts for them with its own client, which may do everything: only these rights stand in between.</summary>
+/// <summary>The sender of an HTTP request. The node acts for it with an unrestricted internal client, so these permissions are the only check.</summary>
 /// <remarks>Owner: one request; one thread at a time.</remarks>
-/// <param name="clientId">What the audit log calls the way that they came by.</param>
+/// <param name="clientId">The API's name in the audit log.</param>
 internal sealed class HttpCaller(BrokerNode node, string clientId, ClientRights rights, string address)
 {
     public string User => rights.User;
 
     public string Address => address;
 
-    /// <summary>Who gets only a share of what all have together; null: they may do everything.</summary>
+    /// <summary>The user that per-user limits apply to, or null if the caller is unrestricted.</summary>
     public string? BoundUser => rights.IsBound ? rights.User : null;
 
-    /// <summary>Without this a stranger is not served at all.</summary>
+    /// <summary>An unauthenticated client without this permission is not served at all.</summary>
     public bool SeesSomeTopic => rights.AllowsSome(AccessOperation.Describe, ResourceKind.Topic);
 
     public bool SeesCluster => Has(Need.OnCluster(AccessOperation.Describe));
 
-    /// <summary>Checks a password, and takes down what came of it.</summary>
-    /// <param name="user">Null: a stranger.</param>
-    /// <param name="how">The way of logging in, for the audit log.</param>
+    /// <summary>Verifies a password and audits the result.</summary>
+    /// <param name="user">Null for an unauthenticated client.</param>
+    /// <param name="how">The authentication method, for the audit log.</param>
     /// <returns>Null: user or password are wrong.</returns>
     public static HttpCaller? LogIn(BrokerNode node, string clientId, string? user, string password, string address, string how)
     {
@@ -38,8 +38,8 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientRights 
         return new HttpCaller(node, clientId, rights, address);
     }
 
-    /// <summary>Takes down that somebody of whom nothing is known is not served.</summary>
-    /// <returns><paramref name="why"/>, to tell them.</returns>
+    /// <summary>Audits the rejection of an unidentified caller.</summary>
+    /// <returns><paramref name="why"/>, for the response.</returns>
     public static string TurnAway(BrokerNode? node, string clientId, string address, string method, string path, string why)
     {
         node?.Clients.Audit?.Add(ClientRights.Anonymous, address, clientId, AuditTrail.Connect, $"{method} {path}", why);
@@ -48,9 +48,9 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientRights 
 
     public bool Has(Need need) => need.IsMet(rights);
 
-    /// <summary>Takes down that they lack a right.</summary>
+    /// <summary>Audits a denied permission.</summary>
     /// <param name="what">What the request is about.</param>
-    /// <returns>What to tell them.</returns>
+    /// <returns>The error message for the caller.</returns>
     public string Refuse(Need need, string action, string what)
     {
         var why = $"{User} is not allowed to: {need}";
@@ -69,10 +69,10 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientRights 
 
     public bool MayWrite(string topic) => rights.Allows(AccessOperation.Write, ResourceKind.Topic, topic);
 
-    /// <summary>Some, at least.</summary>
+    /// <summary>Whether the caller may create at least one topic.</summary>
     public bool MayCreateTopics => rights.AllowsSome(AccessOperation.Create, ResourceKind.Topic) || Has(Need.OnCluster(AccessOperation.Create));
 
-    /// <summary>All that they may do with something, for pages that offer no more.</summary>
+    /// <summary>The operations allowed on a resource, so that the console offers only those.</summary>
     public AccessOperation[] OperationsOn(ResourceKind resource, string name) =>
         [.. AccessRule.OperationsOn(resource).Where(operation => rights.Allows(operation, resource, name))];
 }

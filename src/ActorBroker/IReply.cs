@@ -2,7 +2,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker;
 
-/// <summary>A reply that finds its request by its id.</summary>
+/// <summary>A reply that is correlated with its request by ID.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IReply
 {

@@ -16,7 +16,7 @@ namespace ActorBroker;
 /// <summary>Puts a node's configuration together: options, then its file, then the broker's defaults, then the runtime's.</summary>
 internal static class NodeConfig
 {
-    /// <summary>Of every node; members of one Akka cluster have one name.</summary>
+    /// <summary>All members of an Akka cluster must have the same system name.</summary>
     public const string SystemName = "ActorBroker";
 
     private const string Embedded = """
@@ -25,7 +25,7 @@ internal static class NodeConfig
         akka.remote.dot-netty.tcp { port = 0, server-socket-worker-pool.pool-size-max = 1, client-socket-worker-pool.pool-size-max = 1 }
         """;
 
-    /// <summary>What a container image sets for the node in it; weaker than any file.</summary>
+    /// <summary>Environment variables that a container image sets. Any file overrides them.</summary>
     private const string Surroundings = """
         broker { data-dir = ${?ACTORBROKER_DATA}, kafka.host = ${?ACTORBROKER_HOST}, http.host = ${?ACTORBROKER_HOST} }
         akka.remote.dot-netty.tcp.hostname = ${?ACTORBROKER_HOST}
@@ -69,7 +69,7 @@ internal static class NodeConfig
         return config;
     }
 
-    /// <summary>What cannot be used, with the place where it was set.</summary>
+    /// <summary>Builds the error for an invalid setting, with its source location.</summary>
     public static NodeStartException Unusable(SettingsException cause, BrokerNodeOptions options)
     {
         var place = Read(options).LastOrDefault(document => document.Config.HasPath(cause.Key))?.PlaceOf(cause.Key.Split('.'));
@@ -78,7 +78,7 @@ internal static class NodeConfig
         return new NodeStartException(place is null ? message : $"{place}: {message}", cause);
     }
 
-    /// <summary>With the nodes that this one knew last as seeds, behind the configured ones. By its role a member of the Akka cluster says which node it is.</summary>
+    /// <summary>Appends the last known peers to the seeds, and adds the Akka role that carries the node ID.</summary>
     /// <param name="folder">The ID of the node's data directory, which is a role too.</param>
     public static Config WithPeers(Config config, NodeId node, IReadOnlyList<(NodeId Node, string Address)> peers, Guid folder = default)
     {
@@ -87,16 +87,16 @@ internal static class NodeConfig
         var port = tcp.GetInt("public-port") is > 0 and var told ? told : tcp.GetInt("port");
         if (HostAddress.IsAny(host))
         {
-            host = HostAddress.Dialable(host);    // other nodes are told it
+            host = HostAddress.Dialable(host);    // it is advertised to other nodes
         }
 
-        // Akka has one transport, and fails without a pause on an address of the other one: such as all that were noted before the port got TLS.
+        // Akka has one transport, and fails in a tight loop on addresses of the other, such as those stored before TLS was enabled.
         var (protocol, transport) = tcp.GetBoolean("enable-ssl") ? ("akka.ssl.tcp", AkkaTlsTransport.Setting) : ("akka.tcp", "");
         string Dialable(string address) => Address.Parse(address).WithProtocol(protocol).ToString();
         var self = port > 0 && host.Length > 0 ? new Address(protocol, SystemName, host, port).ToString() : null;
         var seeds = PeersFile.Seeds([.. config.GetStringList("akka.cluster.seed-nodes").Select(Dialable)], [.. peers.Select(peer => (peer.Node, Dialable(peer.Address)))], node, self);
         var shownHost = Quote(host);
-        // Only the first seed may found a cluster, and gives the others time to say that there is one. Who is let in by it asks again soon.
+        // Only the first seed may form a cluster, so it waits longer for an existing one. The other nodes retry their join quickly.
         var patience = seeds.Count > 0 && seeds[0] != self && !config.HasPath("akka.cluster.seed-node-timeout") ? "\nakka.cluster.seed-node-timeout = 1s" : "";
         var witness = peers.Count == 0 && Discovery.Read(config) is { NeedsWitness: true } ? "\nakka.cluster.min-nr-of-members = 2" : "";
         var whole = ConfigurationFactory.ParseString(
@@ -104,10 +104,10 @@ internal static class NodeConfig
             + $"akka.cluster {{ roles = [broker, {ClusterMembersActor.RolePrefix}{node}, "
             + $"{ClusterMembersActor.FolderRolePrefix}{folder:N}], "
             + $"seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{patience}{witness}\n{transport}").WithFallback(config);
-        return new Config(new HoconRoot(whole.Root));    // in one layer: Akka looks into each for every section that it reads
+        return new Config(new HoconRoot(whole.Root));    // flattened, because Akka searches every fallback layer for each section
     }
 
-    /// <summary>All that was set, the strongest last.</summary>
+    /// <summary>All configuration sources, in ascending precedence.</summary>
     private static IEnumerable<HoconDocument> Read(BrokerNodeOptions options)
     {
         if (!options.IsEmbedded)
@@ -129,7 +129,7 @@ internal static class NodeConfig
                 throw new NodeStartException($"--set {setting}: a setting is given as path=value");
             }
 
-            // A shell takes quotes away: what is no list, section, reference or quoted text is text.
+            // The shell strips quotes, so quote any value that is not a list, section, substitution or quoted string.
             var value = setting[(at + 1)..].Trim();
             yield return Parse(new HoconSource("--set", $"{setting[..at]} = {(value is ['[' or '{' or '"' or '$', ..] ? value : Quote(value))}"));
         }

@@ -12,8 +12,8 @@ using Akka.Actor;
 
 namespace ActorBroker;
 
-/// <summary>Reads a node's numbers from what it publishes for itself.</summary>
-/// <param name="remote">Knows the ends of partitions that are on other nodes; null: nobody does.</param>
+/// <summary>Reads a node's metrics from its published state.</summary>
+/// <param name="remote">Supplies the end offsets of partitions on other nodes, if available.</param>
 internal sealed class NodeReadings(
     NodeServices node, PublishedImage published, PartitionDirectory directory, CommittedPositions positions, (RemoteEnds Ends, IActorRef Actor)? remote) : INodeReadings
 {
@@ -53,7 +53,7 @@ internal sealed class NodeReadings(
     /// <summary>Not cached with <see cref="Partitions"/>, because passivation leaves the routes unchanged.</summary>
     public int PassivatedPartitions => directory.Routes.Count(static route => route.Value.Actor is PartitionRef { IsAsleep: true });
 
-    /// <summary>Counted once for each state of things: several instruments show a part of it.</summary>
+    /// <summary>Cached until the routes or the image change, because several instruments read it.</summary>
     public PartitionCounts Partitions
     {
         get
@@ -88,7 +88,7 @@ internal sealed class NodeReadings(
     {
         get
         {
-            // After a restart nobody may ask for a group whose consumers are away, and just that one falls behind: it is shown the next time.
+            // After a restart, a group without consumers is not loaded, although its lag grows. Load all groups for the next scrape.
             node.Groups.Tell(new CoordinateAll(), ActorRefs.NoSender);
             return Committed.Select(each => new GroupPosition(each.Group, each.Partition, each.Offset.Offset.Value));
         }
@@ -121,7 +121,7 @@ internal sealed class NodeReadings(
             }
             catch (LogIOException)
             {
-                return null;    // who looks sees that it is missing; partitions say more when they write
+                return null;    // omit the metric; partitions report the error when they write
             }
         }
     }

@@ -16,7 +16,7 @@ using Akka.Remote.Transport.DotNetty;
 
 namespace ActorBroker;
 
-/// <summary>What of a node's security has to be there before its actors: certificates, and where clients log in.</summary>
+/// <summary>The security state that must exist before a node's actors start: certificates and authentication.</summary>
 internal sealed class NodeSecurity
 {
     private const int KeysBytesMax = ByteSizes.MiB;
@@ -48,7 +48,7 @@ internal sealed class NodeSecurity
     /// <summary>Null: the node has none.</summary>
     public NodeCertificates? Certificates { get; }
 
-    /// <summary>The node's actor system. Where it speaks TLS, it does so with the node's certificate, and with others that the same authority knows.</summary>
+    /// <summary>Creates the actor system. With TLS it uses the node's certificate, and accepts only node certificates from the same CA.</summary>
     public ActorSystem CreateSystem(Config config)
     {
         // Given a setup, Akka reads the program's App.config in any case, and loads a reader of XML for that.
@@ -98,7 +98,7 @@ internal sealed class NodeSecurity
     }
 
     /// <summary>The rights of a caller of the HTTP port.</summary>
-    /// <param name="user">Null: who has not said who they are.</param>
+    /// <param name="user">Null for an anonymous caller.</param>
     /// <returns>Null: user or password are wrong.</returns>
     public ClientRights? LogIn(string? user, string password, string address)
     {
@@ -121,7 +121,7 @@ internal sealed class NodeSecurity
         return rights;
     }
 
-    /// <summary>Says where clients are told to dial a name for which the node has no certificate: each would refuse it.</summary>
+    /// <summary>Warns about advertised hosts that the certificate does not cover, because clients would reject it.</summary>
     public void TellOfNames(IEnumerable<string> advertised)
     {
         foreach (var host in advertised.Distinct().Where(host => Certificates?.Certificate.MatchesHostname(host) == false))
@@ -130,7 +130,7 @@ internal sealed class NodeSecurity
         }
     }
 
-    /// <summary>What is open to whoever reaches the node from elsewhere, or looks closed and is not: a line for each.</summary>
+    /// <summary>Returns one warning for each insecure part of the configuration.</summary>
     public static IEnumerable<string> Openings(BrokerSettings settings, Config config)
     {
         var tcp = config.GetConfig("akka.remote.dot-netty.tcp");

@@ -25,10 +25,10 @@ internal static class HttpAuthorization
         new(StatusCodes.Status403Forbidden, caller.Refuse(need, action, need.ToString()));
 
     /// <summary>Counts records against the quota of the caller's user, which it shares with its Kafka clients at this node.</summary>
-    /// <exception cref="HttpRefusal">It has had more than that.</exception>
+    /// <exception cref="HttpRefusal">The user has exceeded the quota.</exception>
     public static void Produce(this HttpCaller caller, BrokerNode node, int bytes)
     {
-        if (caller.User == ClientRights.Anonymous) return;    // the node's own client is counted for them
+        if (caller.User == ClientRights.Anonymous) return;    // anonymous traffic is charged to the node's internal client
         var quotas = new SessionQuotas(node.Services, caller.Address, wake: _ => { });
         quotas.Meet(HttpApi.Data.Name, caller.User);
         if (quotas.DebtOf(QuotaKey.ProducerByteRate) is { Ticks: > 0 } debt)

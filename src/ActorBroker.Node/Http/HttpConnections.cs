@@ -4,15 +4,14 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorBroker.Node;
 
-/// <summary>Bounds the connections of the HTTP port. At the limit the oldest one gives way to a new one: whoever is silent, reads no answers or is refused again and again
-/// keeps no health check out, after which the node would be taken for dead. Only one stays by which a change is under way, whose sender would not learn what became of it.</summary>
+/// <summary>Limits the connections of the HTTP port. At the limit, a new connection evicts the oldest one, so that idle or misbehaving clients cannot lock out health checks. A connection with a mutating request in progress is kept, because its client would not learn the outcome.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class HttpConnections(int max)
 {
     private readonly Lock _gate = new();
     private readonly LinkedList<Seat> _seats = [];
 
-    /// <summary>Serves a connection to its end, or closes it at once: all others are in the middle of a change.</summary>
+    /// <summary>Serves a connection, or closes it at once if no older connection can be evicted.</summary>
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serve)
     {
         var seat = new Seat(connection);
@@ -75,7 +74,7 @@ internal sealed class HttpConnections(int max)
 
         public LinkedListNode<Seat>? Place { get; set; }
 
-        /// <summary>The answers to those that are under way: with HTTP/2 more than one.</summary>
+        /// <summary>The responses of mutating requests in progress. HTTP/2 allows several.</summary>
         public List<IHttpResponseFeature> Changes { get; } = [];
 
         public bool MayGo => Changes.TrueForAll(answer => answer.StatusCode >= StatusCodes.Status400BadRequest);

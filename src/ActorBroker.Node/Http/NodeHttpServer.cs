@@ -54,7 +54,7 @@ internal sealed class NodeHttpServer : IAsyncDisposable
         set => Volatile.Write(ref _apis, value);
     }
 
-    /// <returns>Null: none is wanted.</returns>
+    /// <returns>Null if the HTTP port is disabled.</returns>
     /// <exception cref="NodeStartException">The port cannot be used.</exception>
     public static async Task<NodeHttpServer?> StartAsync(BrokerSettings settings)
     {
@@ -85,7 +85,7 @@ internal sealed class NodeHttpServer : IAsyncDisposable
         _health.Dispose();
     }
 
-    /// <summary>Apart, so that a node without TLS does not load it.</summary>
+    /// <summary>A separate method, so that a node without TLS does not load the TLS assemblies.</summary>
     private static void UseTls(ListenOptions endpoint, NodeCertificates certificates) =>
         endpoint.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => new(certificates.ForClients(ClientCertificates.None)) });
 

@@ -8,7 +8,7 @@ using Record = ActorBroker.Client.ProducerRecord<byte[], byte[]>;
 
 namespace ActorBroker.Node;
 
-/// <summary>Reads the records of a request: all of them, or it throws <see cref="HttpRefusal"/>.</summary>
+/// <summary>Parses the records of a request. Throws <see cref="HttpRefusal"/> if any of them is invalid.</summary>
 internal static class PostedRecords
 {
     private const int RecordsMax = 10_000;

@@ -8,13 +8,13 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Node;
 
-/// <summary><c>POST /topics/orders</c>: one record or a batch, answered when all in-sync replicas have it.</summary>
-/// <remarks>Any thread. Its producer ends with the client.</remarks>
+/// <summary><c>POST /topics/orders</c>: produces one record or a batch with acks=all.</summary>
+/// <remarks>Thread-safe. The producer is closed with the client.</remarks>
 internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
 {
     private const string Action = "Produce";
 
-    /// <summary>It gives up before the request does, and can say why.</summary>
+    /// <summary>Times out before the request does, so that the response can give the cause.</summary>
     private readonly Producer<byte[], byte[]> _producer =
         client.CreateProducer<byte[], byte[]>(new() { Acks = ProducerAcks.All, MaxBlock = TimeSpan.FromSeconds(20), DeliveryTimeout = TimeSpan.FromSeconds(25) });
 
@@ -36,7 +36,7 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
             isBatch ? outcomes.Select(outcome => outcome.Told) : outcomes[0].Told, HttpApi.Json, context.RequestAborted);
     }
 
-    /// <returns>The number of its partitions; null: it is to be created.</returns>
+    /// <returns>The partition count, or null if the topic will be auto-created.</returns>
     private int? Admit(HttpCaller caller, string topic)
     {
         if (TopicNames.Validate(topic) is { } problem) throw HttpRefusal.BadRequest(problem);
@@ -54,7 +54,7 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
         return null;
     }
 
-    /// <summary>Failures are looked at, not thrown: a batch may have thousands.</summary>
+    /// <summary>Inspects failures without throwing them, because a batch may have thousands.</summary>
     private async Task<(int Status, object Told)> StoreAsync(ProducerRecord<byte[], byte[]> record, CancellationToken ct)
     {
         var sending = _producer.SendAsync(record, ct).WaitAsync(ct);

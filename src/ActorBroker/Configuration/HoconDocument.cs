@@ -3,7 +3,7 @@ using Akka.Configuration.Hocon;
 
 namespace ActorBroker.Configuration;
 
-/// <summary>One text of settings with its references resolved: to the text itself, then to the defaults, then to the environment.</summary>
+/// <summary>A HOCON document whose substitutions are resolved against itself, then the defaults, then the environment.</summary>
 internal sealed class HoconDocument
 {
     private const int DepthMax = 200;
@@ -26,10 +26,10 @@ internal sealed class HoconDocument
 
     public Config Config { get; }
 
-    /// <summary>Keys outside of all sections that others refer to.</summary>
+    /// <summary>The top-level keys that substitutions refer to.</summary>
     public IReadOnlySet<string> Used => _used;
 
-    /// <summary>Where a key was given, or the section that it is missing in; null: nowhere here.</summary>
+    /// <summary>The source location of a key or its nearest enclosing section, or null.</summary>
     public string? PlaceOf(IEnumerable<string> path)
     {
         HoconGiven? place = null;
@@ -55,7 +55,7 @@ internal sealed class HoconDocument
         return resolved;
     }
 
-    /// <returns>What the key is after so many of its values; null: nothing.</returns>
+    /// <returns>The key's value after its first <paramref name="count"/> assignments, or null.</returns>
     private HoconValue? Resolve(HoconKey key, int count)
     {
         var outer = key.Count;
@@ -78,7 +78,7 @@ internal sealed class HoconDocument
         return null;
     }
 
-    /// <returns>Null: all it has are optional references to what is not there.</returns>
+    /// <returns>Null if the value has only unresolved optional substitutions.</returns>
     private HoconValue? Resolve(HoconGiven given)
     {
         if (++_depth > DepthMax)
@@ -99,7 +99,7 @@ internal sealed class HoconDocument
             return parts.FirstOrDefault();
         }
 
-        // Space between sections, or between lists, is only space.
+        // Whitespace between concatenated sections or lists is ignored.
         var joined = parts.Where(part => !part.IsString() || !string.IsNullOrWhiteSpace(part.GetString())).ToArray();
         return joined switch
         {

@@ -3,8 +3,7 @@ using System.Text;
 
 namespace ActorBroker.Configuration;
 
-/// <summary>Reads HOCON and says where it is broken. Akka's own reader takes <c>a = [1, 2</c> or a missing <c>}</c> as if all were there, and a node
-/// would start with half of its settings.</summary>
+/// <summary>A strict HOCON parser that reports error locations. Akka's parser accepts <c>a = [1, 2</c> or a missing <c>}</c>, so a node would start with part of its settings.</summary>
 /// <remarks>Source of the format: https://github.com/lightbend/config/blob/main/HOCON.md. Files are the only includes, and must be there.</remarks>
 internal sealed class HoconReader
 {
@@ -72,7 +71,7 @@ internal sealed class HoconReader
         return section;
     }
 
-    /// <summary>Ends before what is no field: a closing brace, or the end.</summary>
+    /// <summary>Stops before a closing bracket or at the end of the text.</summary>
     private void ReadFields(HoconSection section)
     {
         if (++_depth > DepthMax)
@@ -365,7 +364,7 @@ internal sealed class HoconReader
         }
     }
 
-    /// <summary>What could not be decoded became this character; in a comment it does no harm.</summary>
+    /// <summary>Rejects the replacement character, which marks invalid UTF-8. Comments are not checked.</summary>
     private string Decoded(int at, string text) => text.Contains('\uFFFD', StringComparison.Ordinal) ? throw Broken(at, "this is not UTF-8. Save the file in UTF-8.") : text;
 
     private NodeStartException Broken(int at, string what) => new($"{_source.PlaceOf(at)}: {what}");

@@ -1,6 +1,6 @@
 namespace ActorBroker.Configuration;
 
-/// <summary>Keys and what each was given, in the order of the text: the last one counts, sections are merged.</summary>
+/// <summary>Keys and their assignments in source order. The last value wins, and sections are merged.</summary>
 internal sealed class HoconSection
 {
     public Dictionary<string, HoconKey> Keys { get; } = [];
@@ -59,7 +59,7 @@ internal sealed class HoconKey
 
     public List<HoconGiven> Given { get; } = [];
 
-    /// <summary>How many of <see cref="Given"/> count now: what refers to its own key means what that was before.</summary>
+    /// <summary>How many of <see cref="Given"/> are visible during resolution: a self-reference sees only earlier assignments.</summary>
     public int Count { get => _open ?? Given.Count; set => _open = value; }
 }
 

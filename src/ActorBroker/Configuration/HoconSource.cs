@@ -1,6 +1,6 @@
 namespace ActorBroker.Configuration;
 
-/// <summary>A text of settings and what people call it.</summary>
+/// <summary>Configuration text and its name in error messages.</summary>
 /// <param name="Name">The file as it was named, or the option.</param>
 /// <param name="File">Full path; null when the text is not from a file. Includes are found from its folder.</param>
 internal sealed record HoconSource(string Name, string Text, string? File = null)

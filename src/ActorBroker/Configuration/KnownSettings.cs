@@ -4,7 +4,7 @@ using Akka.Configuration.Hocon;
 
 namespace ActorBroker.Configuration;
 
-/// <summary>The settings that there are: those of reference.conf. What Akka reads, it knows alone.</summary>
+/// <summary>Checks settings against reference.conf. Akka's settings are not checked.</summary>
 /// <param name="equivalentOf">Our setting for one of Kafka's; null for any other key.</param>
 internal sealed class KnownSettings(Config reference, Func<string, string?> equivalentOf)
 {
@@ -48,7 +48,7 @@ internal sealed class KnownSettings(Config reference, Func<string, string?> equi
 
         if (section.GetKey(SettingsReader.AnyName) is { } any && any.IsString())
         {
-            return;    // names with dots in them: who reads them knows them
+            return;    // free-form keys with dots, which their reader validates
         }
 
         foreach (var (name, value) in given.GetObject()?.Items ?? throw Wrong(document, path, "is a section: its settings go in braces"))
@@ -72,7 +72,7 @@ internal sealed class KnownSettings(Config reference, Func<string, string?> equi
     private static IEnumerable<string> Paths(string path, HoconValue value) =>
         value.GetObject() is { } section ? section.Items.SelectMany(item => Paths($"{path}.{item.Key}", item.Value)).Prepend(path) : [path];
 
-    /// <summary>By its last name, then by all of them: <c>broker.port</c> is nearer to <c>broker.kafka.port</c> than to <c>broker.rack</c>.</summary>
+    /// <summary>Compares the last segment first, then the whole path: <c>broker.port</c> is nearer to <c>broker.kafka.port</c> than to <c>broker.rack</c>.</summary>
     private static string Nearest(string path, IEnumerable<string> known) =>
         known.MinBy(candidate => (Spelling.Distance(Last(candidate), Last(path)), Spelling.Distance(candidate, path)))!;
 

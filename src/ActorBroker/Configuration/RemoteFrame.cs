@@ -2,14 +2,13 @@ using Akka.Configuration;
 
 namespace ActorBroker.Configuration;
 
-/// <summary>What fits into one message between two actor systems. Akka.Remote puts each into one frame. One that is larger than the sender's
-/// limit is dropped with an error in its log, and who waits for an answer is not told; one above the receiver's breaks the connection.</summary>
+/// <summary>The size limit of an Akka.Remote message. A message above the sender's frame limit is logged and dropped without a reply. One above the receiver's limit breaks the connection.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RemoteFrame
 {
     public const string Key = "akka.remote.dot-netty.tcp.maximum-frame-size";
 
-    /// <summary>What is in a frame beside records: the paths of both actors, names, numbers.</summary>
+    /// <summary>The overhead of a frame: both actor paths, names and numbers.</summary>
     private const int HeadBytesMax = 4 * ByteSizes.KiB;
 
     /// <summary>Bytes of records that one message may have. 0 where the system has no remoting.</summary>

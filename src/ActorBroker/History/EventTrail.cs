@@ -5,26 +5,26 @@ using Akka.Actor;
 
 namespace ActorBroker.History;
 
-/// <summary>Takes down what has happened on a node, and why. Never holds anybody up: what there is no room for is counted.</summary>
-/// <remarks>Any thread. Where a node keeps no history there is no trail, and <c>trail?.Add(…)</c> does not even make the sentence.</remarks>
+/// <summary>Records a node's events and their causes. Never blocks: events that overflow the backlog are dropped and counted.</summary>
+/// <remarks>Thread-safe. Null when events are disabled, so <c>trail?.Add(…)</c> does not even format the text.</remarks>
 /// <param name="writer">Brings <see cref="WriteEvent"/> to an <see cref="EventWriterActor"/>.</param>
 internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clock)
 {
     private const int NameLettersMax = 250;
     private const int TextLettersMax = 1000;
 
-    /// <summary>About what an event takes in memory beside its texts, and a partition beside its topic's name.</summary>
+    /// <summary>The approximate memory overhead of an event and of each of its partitions, without strings.</summary>
     private const int EventBytes = 300;
     private const int PartitionBytes = 16;
 
-    /// <summary>Anybody who reaches the port can have a connection closed: such events get so little room that they wash nothing else away.</summary>
+    /// <summary>Any client can cause connection events, so a tight limit keeps them from displacing other events.</summary>
     private readonly LogGate _clients = new(clock, TimeSpan.FromMinutes(1), linesMax: 60, sourceLinesMax: 20);
 
     private volatile CausalEvent? _outage;
 
     public NodeId Node => node;
 
-    /// <summary>That most nodes cannot be reached, as long as it is so. Nothing can be written then, and the node starts again: see <see cref="GoOnAfter"/>.</summary>
+    /// <summary>The current loss of the majority, or null. It cannot be written until the node has restarted: see <see cref="GoOnAfter"/>.</summary>
     public CausalEvent? Outage => _outage;
 
     public TimeProvider Clock => clock;
@@ -43,7 +43,7 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
     /// <summary><c>10.0.0.7</c> of <c>10.0.0.7:51234</c>, <c>::1</c> of <c>[::1]:51234</c>.</summary>
     public static string AddressOf(string endPoint) => endPoint.LastIndexOf(':') is > 0 and var colon ? endPoint[..colon].Trim('[', ']') : endPoint;
 
-    /// <summary>What a client has said, short enough to leave room for the rest of a sentence.</summary>
+    /// <summary>Truncates and sanitizes a client-supplied name.</summary>
     [return: System.Diagnostics.CodeAnalysis.NotNullIfNotNull(nameof(name))]
     public static string? Short(string? name) => Printable(name, NameLettersMax);
 
@@ -57,8 +57,8 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
         }
     }
 
-    /// <summary>Without a majority no node leads the metadata, who would tell of those that are offline.</summary>
-    /// <param name="lost">The nodes that cannot be reached; none: most can again.</param>
+    /// <summary>Records the loss or return of the majority. Without it, no metadata leader can report offline nodes.</summary>
+    /// <param name="lost">The unreachable nodes; empty when the majority is back.</param>
     public void AddOutage(int[] lost)
     {
         if (lost.Length == 0)
@@ -72,14 +72,14 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
         Add(_outage = Dated(new CausalEvent(EventKinds.Node, $"node {node} lost the majority", cause) { Nodes = [node.Value, .. lost] }));
     }
 
-    /// <summary>Takes down the <see cref="Outage"/> by which the node's life before this one has ended.</summary>
+    /// <summary>Records the <see cref="Outage"/> that ended the node's previous run.</summary>
     public void GoOnAfter(CausalEvent outage)
     {
         Add(outage);
         AddOutageOver(outage, "it has started again, and found the others");
     }
 
-    /// <summary>For what happens to a connection. Clients try again: the same, whatever the numbers in it, is taken down once a minute.</summary>
+    /// <summary>Records a connection event. Clients retry, so events that differ only in digits are recorded once a minute.</summary>
     public void AddOfClient(CausalEvent told)
     {
         var subject = string.Concat($"{told.Kind} {Short(told.Client)} {Short(told.Cause)}".Where(letter => !char.IsAsciiDigit(letter)));
@@ -89,7 +89,7 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
         }
     }
 
-    /// <summary>With time and reporter, and with texts that are bounded and fit one line.</summary>
+    /// <summary>Adds the time and reporter, and truncates each text to one bounded line.</summary>
     public CausalEvent Dated(CausalEvent told) => told with
     {
         Time = told.Time == default ? clock.GetUtcNow() : told.Time,

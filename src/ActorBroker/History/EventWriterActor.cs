@@ -6,18 +6,17 @@ using Akka.Event;
 
 namespace ActorBroker.History;
 
-/// <summary>Writes a node's events to <see cref="CausalEvent.Topic"/>, one at a time, each again and again until it is committed: most happens when a node has
-/// died, and that node may have led the topic.</summary>
-/// <remarks>What happens to many partitions at once becomes one event. An event may be written twice; readers know it by its sequence number.</remarks>
+/// <summary>Writes a node's events to <see cref="CausalEvent.Topic"/> one at a time, and retries until each is committed. Most events follow a node failure, and that node may have led the topic.</summary>
+/// <remarks>Identical events of many partitions are merged. Readers detect duplicates by the sequence number.</remarks>
 internal sealed class EventWriterActor : ReceiveActor, IWithTimers
 {
     /// <summary>Of one event: with the longest names it stays below 30 KB.</summary>
     public const int PartitionsMax = 100;
 
-    /// <summary>Of groups and transactions together, and as many of the rest.</summary>
+    /// <summary>Applies separately to coordinator events and to all other events.</summary>
     public const int PerMinuteMax = 1000;
 
-    /// <summary>One group that rebalances all the time leaves room for others.</summary>
+    /// <summary>Keeps one constantly rebalancing group from using the whole limit.</summary>
     public const int PerMinuteOfOneMax = 300;
 
     private const int UnwrittenBytesMax = 4 * ByteSizes.MiB;
@@ -36,7 +35,7 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
     private int _unwrittenBytes;
     private long _sequence;
 
-    /// <param name="write">Has a record written, and <see cref="Produced"/> or <see cref="ProduceFailed"/> told to the actor; or neither, when it is lost on its way.</param>
+    /// <param name="write">Produces a record. The actor receives <see cref="Produced"/> or <see cref="ProduceFailed"/>, or nothing if the request is lost.</param>
     public EventWriterActor(EventTrail trail, Action<Produce, IActorRef> write)
     {
         (_trail, _write) = (trail, write);
@@ -92,7 +91,7 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
 
     private static string? SubjectOf(CausalEvent told) => told.Group ?? told.TransactionalId;
 
-    /// <summary>Once a minute.</summary>
+    /// <summary>Reports dropped events, at most once a minute.</summary>
     private void TellGap()
     {
         if (_trail.Waiting.TakeMissing() is not (> 0 and var missing))
@@ -148,7 +147,7 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Also what somebody has to mend first is tried again: the event is still wanted then.</summary>
+    /// <summary>Also retries non-retriable errors, since the operator may fix their cause.</summary>
     private void OnFailed(ProduceFailed failed)
     {
         if (!IsFirst(failed.Correlation))

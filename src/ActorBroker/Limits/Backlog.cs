@@ -1,6 +1,6 @@
 namespace ActorBroker.Limits;
 
-/// <summary>Bounds what waits in an actor's mailbox, for senders who must not wait themselves: what finds no room is counted, and not sent.</summary>
+/// <summary>Bounds an actor's mailbox for senders that must not block. Messages over the limit are dropped and counted.</summary>
 /// <remarks>Any thread.</remarks>
 /// <param name="max">In whatever unit its users weigh messages.</param>
 internal sealed class Backlog(long max)
@@ -11,7 +11,7 @@ internal sealed class Backlog(long max)
     /// <summary>What waits now.</summary>
     public long Count => Volatile.Read(ref _waiting);
 
-    /// <returns>False: there is no room, and it counts as missing.</returns>
+    /// <returns>False if the backlog is full; the message is counted as dropped.</returns>
     public bool TryAdd(long weight = 1)
     {
         if (Interlocked.Add(ref _waiting, weight) <= max)

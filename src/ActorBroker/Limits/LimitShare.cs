@@ -1,6 +1,6 @@
 namespace ActorBroker.Limits;
 
-/// <summary>What one client holds of a <see cref="SharedLimit"/>. Others may take for it; when it goes, all is given back at once.</summary>
+/// <summary>One client's share of a <see cref="SharedLimit"/>. Other actors may acquire on its behalf, and closing it releases everything.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class LimitShare(SharedLimit limit)
 {
@@ -12,7 +12,7 @@ internal sealed class LimitShare(SharedLimit limit)
     /// <summary>Bytes that the client holds.</summary>
     public long Held => Math.Max(0, Interlocked.Read(ref _held));
 
-    /// <summary>Takes bytes for the client, whether there is room or not.</summary>
+    /// <summary>Acquires bytes, even beyond the limit.</summary>
     public void Take(long bytes)
     {
         Limit.Take(bytes);
@@ -40,7 +40,7 @@ internal sealed class LimitShare(SharedLimit limit)
         return bytes;
     }
 
-    /// <summary>Says how many bytes it was in the end, of those that <see cref="TakeUpTo"/> took.</summary>
+    /// <summary>Corrects an acquisition by <see cref="TakeUpTo"/> to the bytes actually used.</summary>
     public void Adjust(long taken, long used)
     {
         if (used < taken)
@@ -53,7 +53,7 @@ internal sealed class LimitShare(SharedLimit limit)
         }
     }
 
-    /// <summary>Gives back; no effect after <see cref="Close"/>.</summary>
+    /// <summary>Releases bytes. Has no effect after <see cref="Close"/>.</summary>
     public void Give(long bytes)
     {
         if (TryAdd(-bytes))
@@ -62,7 +62,7 @@ internal sealed class LimitShare(SharedLimit limit)
         }
     }
 
-    /// <summary>Gives back all that is held; what is taken from now on does not count.</summary>
+    /// <summary>Releases all held bytes. Later acquisitions are released at once.</summary>
     public void Close()
     {
         var held = Interlocked.Exchange(ref _held, Closed);

@@ -2,9 +2,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Limits;
 
-/// <summary>One actor's place among those that wait for room in a <see cref="SharedLimit"/>. Told <see cref="RoomFree"/> when its turn has come.</summary>
-/// <remarks>Owner and only caller: that actor, which must call <see cref="End"/> when it needs no more, at the latest when it stops: until then
-/// nobody else is let through.</remarks>
+/// <summary>An actor's place in the wait queue of a <see cref="SharedLimit"/>. The actor receives <see cref="RoomFree"/> on its turn.</summary>
+/// <remarks>Used only by that actor. It must call <see cref="End"/> when it is done or stops, because its turn blocks all other waiters.</remarks>
 internal sealed class LimitTurn(SharedLimit limit, IActorRef owner)
 {
     public IActorRef Owner { get; } = owner;
@@ -18,7 +17,7 @@ internal sealed class LimitTurn(SharedLimit limit, IActorRef owner)
     /// <summary>Owner: the limit, in its lock.</summary>
     internal LinkedListNode<LimitTurn>? Place { get; set; }
 
-    /// <summary>Waits behind all that wait already. No effect when it waits, or it is its turn.</summary>
+    /// <summary>Joins the end of the queue, unless it is already queued or has the turn.</summary>
     public void Queue()
     {
         if (!IsWaiting)
@@ -28,7 +27,7 @@ internal sealed class LimitTurn(SharedLimit limit, IActorRef owner)
         }
     }
 
-    /// <summary>Lets the next one through. No effect when it does not wait.</summary>
+    /// <summary>Leaves the queue or passes the turn on. Has no effect if it is not waiting.</summary>
     public void End()
     {
         if (IsWaiting)

@@ -2,11 +2,11 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Limits;
 
-/// <summary>Lets one line of a kind into the log every few seconds, however many events there are, and counts the others.</summary>
+/// <summary>Rate-limits one kind of log line, and counts the suppressed lines.</summary>
 /// <remarks>Any thread.</remarks>
-/// <param name="linesMax">So many lines a period pass.</param>
-/// <param name="sourceLinesMax">So many of them about one source, such as an address or a user, so that they leave room for others ...</param>
-/// <param name="clientLinesMax">... and so many about each of its clients, by the name that it gives itself.</param>
+/// <param name="linesMax">The limit per period.</param>
+/// <param name="sourceLinesMax">The limit per source, such as an address or a user.</param>
+/// <param name="clientLinesMax">The limit per client ID of a source.</param>
 internal sealed class LogGate(TimeProvider clock, TimeSpan period, int linesMax = 1, int sourceLinesMax = int.MaxValue, int clientLinesMax = int.MaxValue)
 {
     private readonly Lock _lock = new();
@@ -18,10 +18,10 @@ internal sealed class LogGate(TimeProvider clock, TimeSpan period, int linesMax 
     private int _lines;
     private long _held;
 
-    /// <param name="held">Events since the last line that were not told.</param>
-    /// <param name="source">Whom it is about; null: nobody.</param>
-    /// <param name="client">The name of their client.</param>
-    /// <param name="subject">What is told: the same passes once a period; null: it is not compared.</param>
+    /// <param name="held">The number of lines suppressed since the last one.</param>
+    /// <param name="source">The address or user that caused the line, if any.</param>
+    /// <param name="client">The source's client ID.</param>
+    /// <param name="subject">A deduplication key: equal subjects pass once per period. Null disables this.</param>
     public bool TryPass(out long held, string? source = null, string client = "", object? subject = null)
     {
         var now = clock.GetTimestamp();

@@ -1,19 +1,19 @@
 namespace ActorBroker.Limits;
 
-/// <summary>So much a second, for all who share it. Who spends more than there is goes into debt, which time pays off.</summary>
-/// <remarks>Any thread; one atomic exchange. It is the generic cell rate algorithm (ITU-T I.371): all that is stored is when everything will be paid.</remarks>
+/// <summary>A shared rate limit. Overspending creates a debt that is repaid over time.</summary>
+/// <remarks>Thread-safe and lock-free. The generic cell rate algorithm (ITU-T I.371) stores only the time at which the debt is repaid.</remarks>
 /// <param name="perSecond">Above 0.</param>
 internal sealed class RateBudget(double perSecond)
 {
-    /// <summary>What is not spent for so long is there for a burst.</summary>
+    /// <summary>The burst allowance, as a duration at the full rate.</summary>
     public static readonly TimeSpan Saved = TimeSpan.FromSeconds(1);
 
-    /// <summary>A debt of more time than this is forgiven: so much larger than the limit is nothing that a client sends, but with a limit that is a mistake.</summary>
+    /// <summary>Caps the debt. Only a misconfigured limit causes more.</summary>
     private static readonly TimeSpan DebtMax = TimeSpan.FromMinutes(10);
 
     private long _paidAt;
 
-    /// <summary>Spends, whether there is something left or not.</summary>
+    /// <summary>Spends the amount, even if that creates a debt.</summary>
     /// <param name="now">A reading of the node's clock, as in the other methods.</param>
     public void Spend(double amount, TimeSpan now)
     {
@@ -32,9 +32,9 @@ internal sealed class RateBudget(double perSecond)
         }
     }
 
-    /// <summary>How long it takes until there is no debt; zero: there is none.</summary>
+    /// <summary>The time until the debt is repaid, or zero.</summary>
     public TimeSpan DebtAt(TimeSpan now) => new(Math.Max(0, Interlocked.Read(ref _paidAt) - (now + Saved).Ticks));
 
-    /// <summary>All is there, as if nobody had ever spent anything.</summary>
+    /// <summary>Whether the budget is fully replenished.</summary>
     public bool IsWhole(TimeSpan now) => Interlocked.Read(ref _paidAt) <= now.Ticks;
 }

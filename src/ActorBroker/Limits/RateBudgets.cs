@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 
 namespace ActorBroker.Limits;
 
-/// <summary>The budgets of all clients of a node. One that is whole is forgotten: a new one is the same.</summary>
+/// <summary>The rate budgets of a node's clients. A replenished budget is evicted, because it equals a new one.</summary>
 /// <remarks>Any thread.</remarks>
-/// <param name="max">Budgets. When there are more, the clients that come then share one for each limit: whoever takes a new name each time is not free of it.</param>
+/// <param name="max">The number of budgets. Further clients share one per limit, so changing names does not evade a quota.</param>
 internal sealed class RateBudgets(int max)
 {
     private static readonly long SweptEvery = TimeSpan.TicksPerSecond;
@@ -33,8 +33,8 @@ internal sealed class RateBudgets(int max)
     }
 }
 
-/// <summary>Whose budget it is, and for what. A limit that is changed begins with a whole one.</summary>
+/// <summary>Identifies a budget. A changed limit starts with a new budget.</summary>
 /// <param name="Kind">What <paramref name="Client"/> names.</param>
-/// <param name="Client">Null: all for whom there is no room.</param>
+/// <param name="Client">Null for the shared overflow budget.</param>
 /// <param name="ClientId">For the budget of one client id of a user.</param>
 internal readonly record struct BudgetName(string Kind, string? Client, string Limit, double PerSecond, string? ClientId = null);

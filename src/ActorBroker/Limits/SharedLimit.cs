@@ -2,19 +2,18 @@ using Akka.Actor;
 
 namespace ActorBroker.Limits;
 
-/// <summary>Told to an actor whose <see cref="LimitTurn"/> has come: there is room, and it is kept for this actor until it ends its turn.</summary>
+/// <summary>Sent to an actor when its <see cref="LimitTurn"/> comes. The free memory is reserved for it until it ends the turn.</summary>
 internal sealed record RoomFree
 {
     public static readonly RoomFree Instance = new();
 }
 
-/// <summary>Bytes of one kind that all clients of a node share. Who finds no room waits for a turn; turns are given in the order of asking.</summary>
-/// <remarks>Any thread. Costs one atomic addition while nobody waits.</remarks>
+/// <summary>A memory limit that all clients of a node share. When it is exhausted, actors wait in FIFO order.</summary>
+/// <remarks>Thread-safe. Costs one atomic addition while the queue is empty.</remarks>
 /// <param name="max">Bytes.</param>
 /// <param name="room">So many bytes must be free before a turn is given; not above <paramref name="max"/>.</param>
-/// <param name="mayExceed">A turn is given at once, one at a time, and its actor may go beyond the limit: for what holds a part of its memory while
-/// it waits for the rest, so that those who wait cannot wait for one another.</param>
-/// <param name="reserve">Bytes beyond <paramref name="max"/> for those who hold nothing, see <see cref="TryTakeReserved"/>.</param>
+/// <param name="mayExceed">Grants turns at once, one at a time, and lets the holder exceed the limit. This prevents deadlock among actors that hold part of their memory while they wait for the rest.</param>
+/// <param name="reserve">Bytes beyond <paramref name="max"/> for clients that hold none; see <see cref="TryTakeReserved"/>.</param>
 internal sealed class SharedLimit(long max, long room, bool mayExceed = false, long reserve = 0)
 {
     private readonly Lock _lock = new();
@@ -25,7 +24,7 @@ internal sealed class SharedLimit(long max, long room, bool mayExceed = false, l
 
     public long Max { get; } = max;
 
-    /// <summary>Bytes that are taken. Above <see cref="Max"/> by what <see cref="Take"/> was called for.</summary>
+    /// <summary>The bytes in use. <see cref="Take"/> can push this above <see cref="Max"/>.</summary>
     public long Used => Interlocked.Read(ref _used);
 
     /// <summary>Actors that wait for room, or have their turn.</summary>
@@ -33,10 +32,10 @@ internal sealed class SharedLimit(long max, long room, bool mayExceed = false, l
 
     public bool IsFull => Used >= Max;
 
-    /// <summary>Takes bytes, whether there is room or not.</summary>
+    /// <summary>Acquires bytes, even beyond the limit.</summary>
     public void Take(long bytes) => Interlocked.Add(ref _used, bytes);
 
-    /// <summary>Takes bytes if there is room for them, and nobody waits for it.</summary>
+    /// <summary>Acquires bytes if they are available and no other actor is ahead in the queue.</summary>
     public bool TryTake(long bytes, LimitTurn turn)
     {
         if (turn.IsOn && mayExceed)
@@ -78,7 +77,7 @@ internal sealed class SharedLimit(long max, long room, bool mayExceed = false, l
         }
     }
 
-    /// <summary>Takes bytes without waiting for those who wait, from the reserve if need be: for the first small thing of who holds nothing.</summary>
+    /// <summary>Bypasses the queue, and uses the reserve if needed. For the first small allocation of a client that holds nothing.</summary>
     public bool TryTakeReserved(long bytes)
     {
         var used = Interlocked.Read(ref _used);
@@ -111,7 +110,7 @@ internal sealed class SharedLimit(long max, long room, bool mayExceed = false, l
         lock (_lock)
         {
             turn.Place = _queue.AddLast(turn);
-            Interlocked.Increment(ref _waiting);    // before the room is looked at: Give does it the other way round
+            Interlocked.Increment(ref _waiting);    // before checking for free bytes; Give uses the opposite order
         }
 
         CallNext();

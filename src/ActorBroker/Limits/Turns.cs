@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Limits;
 
-/// <summary>Bounds how much of something is under way, in all and for one user. Who finds no room is refused, and does not wait.</summary>
+/// <summary>Limits concurrent operations, in total and per user. Excess operations are rejected, not queued.</summary>
 /// <remarks>Any thread.</remarks>
 /// <param name="what">In the plural.</param>
 internal sealed class Turns(string what, int max, int userMax)
@@ -11,11 +11,11 @@ internal sealed class Turns(string what, int max, int userMax)
 
     public bool IsIdle => Volatile.Read(ref _taken).IsEmpty;
 
-    /// <summary>What to tell who gets none.</summary>
+    /// <summary>The error message for a rejected caller.</summary>
     public string Refusal => $"The node takes {max} {what} at a time, and {userMax} of one user. Try again in a moment.";
 
-    /// <param name="user">Null: somebody who may take all.</param>
-    /// <returns>To be disposed of when the work is done; null: there is no room.</returns>
+    /// <param name="user">Null if the per-user limit does not apply.</param>
+    /// <returns>A permit to dispose when the work is done, or null at the limit.</returns>
     public IDisposable? TryTake(string? user)
     {
         var turn = new Turn(this, user);

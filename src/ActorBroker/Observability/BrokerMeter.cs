@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Observability;
 
 /// <summary>All instruments of a node, by OpenTelemetry's conventions. What they mean together: docs/monitoring.md.</summary>
-/// <remarks>But for <see cref="Requests"/> they are read when somebody asks, so that what is gone from the node is gone from them.</remarks>
+/// <remarks>All except <see cref="Requests"/> are observable, so series disappear with their topics and partitions.</remarks>
 internal sealed class BrokerMeter : IDisposable
 {
     public const string Name = "ActorBroker";
@@ -19,7 +19,7 @@ internal sealed class BrokerMeter : IDisposable
 
     public RequestTimes Requests { get; }
 
-    /// <summary>Once, when the node is there.</summary>
+    /// <summary>Registers the observable instruments. Call it once, after the node has started.</summary>
     public void Show(INodeReadings node)
     {
         ShowTopics(node);

@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Observability;
 
-/// <summary>What <see cref="BrokerMeter"/> shows of a node. Read from any thread, each time somebody asks; no actor is waited for.</summary>
+/// <summary>The values that <see cref="BrokerMeter"/> reports. Read from any thread on each scrape, without waiting for an actor.</summary>
 internal interface INodeReadings : IShareReadings
 {
     /// <summary>Topics with partitions that this node holds, or has held.</summary>
@@ -24,10 +24,10 @@ internal interface INodeReadings : IShareReadings
     /// <summary>The cluster as this node sees it while it leads the metadata; null: another node does.</summary>
     ClusterCounts? Cluster { get; }
 
-    /// <summary>What the groups have committed that this node coordinates.</summary>
+    /// <summary>The committed offsets of the groups that this node coordinates.</summary>
     IEnumerable<GroupPosition> Positions { get; }
 
-    /// <summary>How many records they have not committed yet, wherever the partitions are.</summary>
+    /// <summary>The lag of those groups, including partitions on other nodes.</summary>
     IEnumerable<GroupPosition> Lags { get; }
 
     /// <summary>The memory that connections share.</summary>
@@ -36,10 +36,10 @@ internal interface INodeReadings : IShareReadings
     /// <summary>Open connections, of clients and of other nodes.</summary>
     int Connections { get; }
 
-    /// <summary>For so long connections were not read because of quotas, all together.</summary>
+    /// <summary>The total time for which quotas have throttled connections.</summary>
     TimeSpan Paused { get; }
 
-    /// <summary>Of the disk with the data folder; null: it cannot be told.</summary>
+    /// <summary>The size and free space of the data disk, or null if unknown.</summary>
     (long Total, long Usable)? Disk { get; }
 
     /// <summary>Producers are refused because that disk is nearly full.</summary>
@@ -55,8 +55,8 @@ internal interface INodeReadings : IShareReadings
 
 /// <param name="Led">This node leads them.</param>
 /// <param name="Followed">Another node does, if any.</param>
-/// <param name="Fenced">Refuse producers, or everybody, after a storage error.</param>
-/// <param name="UnderReplicated">Led here, with replicas that are away or behind.</param>
+/// <param name="Fenced">Failed after a storage error: they reject producers or all clients.</param>
+/// <param name="UnderReplicated">Led here, with offline or lagging replicas.</param>
 /// <param name="UnderMinInSync">Led here, with fewer replicas in sync than the topic wants for acks=all.</param>
 /// <param name="Elections">Won by this node since it started.</param>
 internal readonly record struct PartitionCounts(int Led, int Followed, int Fenced, int UnderReplicated, int UnderMinInSync, long Elections);
@@ -64,5 +64,5 @@ internal readonly record struct PartitionCounts(int Led, int Followed, int Fence
 /// <param name="Offline">Partitions without a leader.</param>
 internal readonly record struct ClusterCounts(int NodesOnline, int NodesOffline, int Offline);
 
-/// <summary>Of a group in a partition.</summary>
+/// <summary>A group's committed offset or lag in one partition.</summary>
 internal readonly record struct GroupPosition(string Group, TopicPartition Partition, long Records);
