@@ -3,9 +3,9 @@ using Akka.Event;
 
 namespace ActorBroker.Observability;
 
-/// <summary>Writes the log to standard output as a person reads it:
+/// <summary>Writes the log to standard output in a readable format:
 /// <code>2026-01-31T12:00:00.123Z INFO  controller  Node 1 leads the metadata, epoch 1</code></summary>
-/// <remarks>Named by <c>akka.stdout-logger-class</c>. What follows a line's end within an event is indented, so that no client can make up a line.</remarks>
+/// <remarks>Named by <c>akka.stdout-logger-class</c>. Continuation lines are indented, so that a client cannot forge a log line.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public class LogLines : MinimalLogger
 {
@@ -24,7 +24,7 @@ public class LogLines : MinimalLogger
         var text = Text(said.Message);
         if (said.Cause is { } cause)
         {
-            // What the system refused is said by its message; who asked for it says an operator nothing.
+            // For I/O and TLS errors the message is enough: a stack trace does not help an operator.
             var detail = cause is IOException or UnauthorizedAccessException or TimeoutException or System.Net.Sockets.SocketException ? cause.Message
                 : cause.GetBaseException() is System.Security.Authentication.AuthenticationException refused ? refused.Message
                 : cause.ToString();
@@ -56,7 +56,7 @@ public class LogLines : MinimalLogger
         _ => "ERROR",
     };
 
-    /// <summary>The part of the node: <c>akka.tcp://ActorBroker@host:port/user/broker/controller/flush</c> is its controller.</summary>
+    /// <summary>The component name: <c>akka.tcp://ActorBroker@host:port/user/broker/controller/flush</c> becomes <c>controller</c>.</summary>
     private static string Source(string source) => source.Split('/') switch
     {
         [_, "", _, "user", "broker", var part, ..] => part,

@@ -4,22 +4,20 @@ using Akka.Event;
 
 namespace ActorBroker.Observability;
 
-/// <summary>The log of a node, for who runs it: without what Akka tells its own developers, and without its warnings of nodes that are
-/// away, which <c>ClusterWatchActor</c> tells of once, of connections that end while it stops itself, and of a port in use, which ends the start with a line of its own.
-/// Akka's other warnings and errors stay; with <c>akka.loglevel = DEBUG</c> all does.</summary>
+/// <summary>A node's log for operators. It omits Akka's info messages, and its warnings about unreachable nodes (<c>ClusterWatchActor</c> reports them once), connections closed at shutdown, and a port in use (the start fails with a clearer error). With <c>akka.loglevel = DEBUG</c> nothing is omitted.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class NodeLogLines : LogLines
 {
     /// <summary>Akka's error for bytes that it cannot read, which <c>IncompatiblePeerActor</c> reports with their origin.</summary>
     internal const string UndecodableMessage = "Error while decoding incoming Akka PDU";
 
-    /// <summary>Whoever reaches the Akka port can have Akka tell of an error with all that was sent: a few are enough.</summary>
+    /// <summary>Rate-limits transport errors, which any host that reaches the Akka port can cause.</summary>
     private readonly LogGate _strangers = new(TimeProvider.System, TimeSpan.FromMinutes(1), linesMax: 5);
     private volatile bool _isDebugging;
 
     protected override void Log(object message)
     {
-        // Nobody sends one unless it was asked for.
+        // Debug events arrive only if the log level is DEBUG.
         _isDebugging |= message is Debug;
         if (_isDebugging || message is not LogEvent said || (IsForOperators(said) && (!IsOfStranger(said) || _strangers.TryPass(out _))))
         {

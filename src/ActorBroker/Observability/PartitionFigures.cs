@@ -2,8 +2,8 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Observability;
 
-/// <summary>A partition of this node in numbers, for whoever wants to see them without asking its actor, which may sleep.</summary>
-/// <remarks>Written by the partition's actor, or by its host while there is none; read from any thread. The numbers are those of one moment or the next.</remarks>
+/// <summary>A partition's metrics, readable without messaging its actor, which may be passivated.</summary>
+/// <remarks>Written by the partition's actor, or by its host while it is passivated. Read from any thread; the values are not an atomic snapshot.</remarks>
 internal sealed class PartitionFigures(TopicTraffic traffic)
 {
     private long _end;
@@ -19,24 +19,24 @@ internal sealed class PartitionFigures(TopicTraffic traffic)
 
     public long HighWatermark => Volatile.Read(ref _highWatermark);
 
-    /// <summary>Of the log's segments.</summary>
+    /// <summary>The size of the log segments.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>Records that the follower lacks which is most behind, as the leader sees it; −1 where there is none.</summary>
+    /// <summary>The slowest follower's lag in records, as the leader sees it; −1 without followers.</summary>
     public long ReplicaLag
     {
         get => Volatile.Read(ref _replicaLag);
         set => Volatile.Write(ref _replicaLag, value);
     }
 
-    /// <summary>Records whose time has not come.</summary>
+    /// <summary>Delayed records that are not due yet.</summary>
     public long Waiting
     {
         get => Volatile.Read(ref _waiting);
         set => Volatile.Write(ref _waiting, value);
     }
 
-    /// <summary>Of the batches in the object store.</summary>
+    /// <summary>The size of the batches in the object store.</summary>
     public long RemoteBytes
     {
         get => Volatile.Read(ref _remoteBytes);

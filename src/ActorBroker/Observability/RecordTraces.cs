@@ -5,13 +5,13 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Observability;
 
-/// <summary>Spans for records whose producers have given them a <see cref="TraceParent"/> that is sampled. Records are never changed for it.</summary>
-/// <remarks>Any thread. Callers ask <see cref="IsOn"/> first: while nobody listens, that is all that traces cost.</remarks>
+/// <summary>Creates spans for records that carry a sampled <see cref="TraceParent"/>. Records are never modified.</summary>
+/// <remarks>Thread-safe. Callers check <see cref="IsOn"/> first, which is the only cost while there is no listener.</remarks>
 internal static class RecordTraces
 {
     public const string Name = "ActorBroker";
 
-    /// <summary>A producer that traces every record makes no more work than this.</summary>
+    /// <summary>Bounds the cost of a producer that traces every record.</summary>
     public const int SpansOfBatchMax = 16;
 
     private static readonly ActivitySource Source = new(Name);
@@ -19,7 +19,7 @@ internal static class RecordTraces
     public static bool IsOn => Source.HasListeners();
 
     /// <summary>Begins a span for each traced record of a batch that the listener's sampler wants.</summary>
-    /// <param name="from">Records before it are passed over, and those from <paramref name="end"/> on.</param>
+    /// <param name="from">Records before this offset, and from <paramref name="end"/> on, are skipped.</param>
     /// <returns>Null: none.</returns>
     public static List<Activity>? Begin(string operation, NodeId node, TopicPartition partition, BatchView batch, Offset from, Offset? end = null)
     {
@@ -41,8 +41,8 @@ internal static class RecordTraces
         return spans;
     }
 
-    /// <summary>Begins a span without making it the current one: an actor's thread goes on to other work.</summary>
-    /// <returns>Null: the sampler does not want it.</returns>
+    /// <summary>Starts a span without making it current, because an actor's thread moves on to other work.</summary>
+    /// <returns>Null if the span is not sampled.</returns>
     public static Activity? Begin(string operation, ActivityKind kind, NodeId node, TopicPartition partition, ActivityContext parent)
     {
         var current = Activity.Current;
@@ -63,10 +63,10 @@ internal static class RecordTraces
         Activity.Current = current;
     }
 
-    /// <summary>Batches are handed to a consumer.</summary>
-    /// <param name="from">What it has asked for: it passes over the records before.</param>
-    /// <param name="clientId">What it calls itself; null: nothing.</param>
-    /// <param name="end">It gets no records from here on; null: it gets all.</param>
+    /// <summary>Records the delivery of batches to a consumer.</summary>
+    /// <param name="from">The fetch offset. The consumer skips earlier records.</param>
+    /// <param name="clientId">The consumer's client ID, if any.</param>
+    /// <param name="end">The exclusive end of the delivered records, or null for all.</param>
     public static void Delivered(NodeId node, TopicPartition partition, ReadOnlySpan<byte> batches, Offset from, string? clientId, Offset? end = null)
     {
         while (BatchView.Read(batches, int.MaxValue, out var batch) == BatchError.None)

@@ -5,13 +5,13 @@ using ActorBroker.Kafka;
 namespace ActorBroker.Observability;
 
 /// <summary>How long requests of each kind take.</summary>
-/// <remarks>Any thread. Allocates nothing, and costs next to nothing while nobody listens to the node's <see cref="Meter"/>.</remarks>
+/// <remarks>Thread-safe. Allocates nothing, and is nearly free while the node's <see cref="Meter"/> has no listener.</remarks>
 internal sealed class RequestTimes(Meter meter)
 {
     private static readonly FrozenDictionary<ApiKey, KeyValuePair<string, object?>> Kinds =
         Enum.GetValues<ApiKey>().ToFrozenDictionary(key => key, key => new KeyValuePair<string, object?>("request", key.ToString()));
 
-    /// <summary>From what a local write takes to the longest that fetches usually wait.</summary>
+    /// <summary>The buckets span from a local write to a typical maximum fetch wait.</summary>
     private static readonly double[] Bounds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
     private readonly Histogram<double> _durations = meter.CreateHistogram(

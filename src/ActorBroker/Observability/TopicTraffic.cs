@@ -20,10 +20,10 @@ internal sealed class TopicTraffic
 
     public long BytesOut => Interlocked.Read(ref _bytesOut);
 
-    /// <summary>Records that became visible after they had waited.</summary>
+    /// <summary>Delayed records that have become visible.</summary>
     public long Released => Interlocked.Read(ref _released);
 
-    /// <summary>Records that were left out when they were due.</summary>
+    /// <summary>Delayed records that were dropped when due, because they had been cancelled.</summary>
     public long Cancelled => Interlocked.Read(ref _cancelled);
 
     /// <summary>Records that went from this retry topic to its dead letters.</summary>

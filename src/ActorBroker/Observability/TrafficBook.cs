@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace ActorBroker.Observability;
 
-/// <summary>The traffic of each topic, by its id. It stays when partitions go to other nodes and come back: a count that fell would look like a new one.</summary>
+/// <summary>Traffic counters by topic ID. They survive reassignments, because a decrease would look like a counter reset.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class TrafficBook
 {

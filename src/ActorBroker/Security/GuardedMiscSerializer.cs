@@ -5,8 +5,7 @@ using Akka.Serialization;
 
 namespace ActorBroker.Security;
 
-/// <summary>Akka.NET's serializer of its own small messages, reduced to those that nodes and clients need: who is there, and that it lives. The others make
-/// exceptions by name, or stop actors.</summary>
+/// <summary>Akka.NET's serializer for miscellaneous messages, restricted to actor identification and heartbeats. The other messages can instantiate exceptions by name or stop actors.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GuardedMiscSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {

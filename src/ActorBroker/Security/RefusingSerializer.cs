@@ -5,9 +5,8 @@ using Akka.Serialization;
 
 namespace ActorBroker.Security;
 
-/// <summary>Stands where Akka.NET has a serializer that makes a type by the name that came from the network: whoever reaches the Akka port could have
-/// any type made. It reads and writes nothing.</summary>
-/// <param name="settings"><c>identifier</c>: the number of the serializer in whose place it stands.</param>
+/// <summary>Replaces Akka.NET's serializers that instantiate types by a name from the network, which would let any host create any type. It rejects every message.</summary>
+/// <param name="settings"><c>identifier</c> is the ID of the replaced serializer.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RefusingSerializer(ExtendedActorSystem system, Config settings) : Serializer(system)
 {

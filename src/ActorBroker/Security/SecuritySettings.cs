@@ -12,7 +12,7 @@ namespace ActorBroker.Security;
 /// <param name="AuditTopic">Null: the audit log is in files only.</param>
 public sealed record SecuritySettings(TlsSettings? Tls, CertificateUser CertificateUser, AccessSettings Access, LoginSettings Logins, bool IsAudited, string? AuditTopic)
 {
-    /// <summary>What becomes of the name that <see cref="CertificateUser"/> has chosen.</summary>
+    /// <summary>Maps the name that <see cref="CertificateUser"/> selects to a user name.</summary>
     public NameRules CertificateRules { get; init; } = NameRules.Default;
 
     /// <summary>A cluster that began its audit log under the former default name keeps that topic.</summary>

@@ -2,17 +2,16 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Security;
 
-/// <summary>A regular expression that a whole name has to fit. Its time rises with the length of the name alone, and its size has a limit: clients
-/// write such patterns, and must not hold the broker up with them.</summary>
+/// <summary>Compiles a regular expression that must match a whole name. Clients supply these patterns, so matching takes linear time and the size is limited.</summary>
 internal static class WholePattern
 {
-    /// <param name="error">For people; null when there is none.</param>
-    /// <returns>Null when it is no pattern, or one that takes too much.</returns>
+    /// <param name="error">The error message, or null.</param>
+    /// <returns>Null if the pattern is invalid or too expensive.</returns>
     public static Regex? Read(string pattern, out string? error)
     {
         try
         {
-            // First alone: what surrounds it must not make it whole.
+            // Validate the bare pattern first, because the wrapping group could balance its parentheses.
             _ = new Regex(pattern, RegexOptions.CultureInvariant);
             error = null;
             return new Regex($@"\A(?:{pattern})\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);

@@ -3,10 +3,10 @@ using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>The answers of one connection that are on their way, in the order of their requests.</summary>
+/// <summary>Sends a connection's responses in request order.</summary>
 /// <remarks>Owner: the session's actor.</remarks>
-/// <param name="onSent">Called when what was sent is over, on any thread: <see cref="Finish"/> is next.</param>
-/// <param name="give">Gets the bytes that requests have counted for, when they are over.</param>
+/// <param name="onSent">Called on any thread when a send completes. <see cref="Finish"/> must follow.</param>
+/// <param name="give">Releases the memory that finished requests were charged.</param>
 internal sealed class AnswerSender(IClientConnection connection, ReplyQueue requests, Action onSent, Action<long> give)
 {
     private const int SegmentsPerSend = 512;
@@ -17,14 +17,14 @@ internal sealed class AnswerSender(IClientConnection connection, ReplyQueue requ
 
     public int Count => _sending.Count;
 
-    /// <summary>Of the answers.</summary>
+    /// <summary>The size of the responses being sent.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>What their requests count for in the node's limit.</summary>
+    /// <summary>The memory that their requests are charged in the node's limit.</summary>
     public long CountedBytes => _sending.Sum(ReplyQueue.CountedBytesOf);
 
-    /// <summary>Sends what is there, unless something is on its way.</summary>
-    /// <param name="hasUnreadRequests">The session holds bytes back, and goes on with them when it hears that the send is over.</param>
+    /// <summary>Sends the completed responses, unless a send is in progress.</summary>
+    /// <param name="hasUnreadRequests">The session has buffered requests, which it resumes when notified of the send's completion.</param>
     public void SendDone(bool hasUnreadRequests)
     {
         if (_sending.Count > 0)

@@ -4,8 +4,8 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>Why a producer's batch is not taken.</summary>
-/// <param name="Message">For the producer's people.</param>
+/// <summary>Why a producer's batch is rejected.</summary>
+/// <param name="Message">The error message for the producer.</param>
 internal sealed record BatchRefusal(BatchError Error, string Message)
 {
     /// <summary>Bounds the response: a small compressed batch can hold millions of invalid records.</summary>
@@ -15,16 +15,16 @@ internal sealed record BatchRefusal(BatchError Error, string Message)
     public IReadOnlyList<int> Records { get; init; } = [];
 }
 
-/// <summary>Checks a producer's batch, whichever door it came through, by all that will ever be asked of it: what is on the disk is never doubted again.</summary>
+/// <summary>Fully validates a produced batch from any source. Stored batches are trusted afterwards.</summary>
 internal static class BatchAdmission
 {
-    /// <summary>Where each format has its number.</summary>
+    /// <summary>The position of the magic byte in every record format.</summary>
     private const int MagicAt = 16;
 
     /// <param name="bytes">What the producer sent for the partition.</param>
-    /// <param name="clock">The records' times are compared with it.</param>
-    /// <param name="batch">Usable only when the answer is null.</param>
-    /// <param name="times">The newest is what <see cref="Correct"/> is to be given.</param>
+    /// <param name="clock">The reference for validating timestamps.</param>
+    /// <param name="batch">Valid only if the result is null.</param>
+    /// <param name="times">The timestamp range. Pass the newest to <see cref="Correct"/>.</param>
     /// <returns>Null: it may be appended.</returns>
     public static BatchRefusal? Check(
         TopicPartition partition, TopicSettings topic, ReadOnlySpan<byte> bytes, TimeProvider clock, out BatchView batch, out RecordTimes times)
@@ -39,7 +39,7 @@ internal static class BatchAdmission
             : refusal;
     }
 
-    /// <summary>Makes the header say what the records do, where the producer left it out. A topic with the broker's time stamps its batches itself.</summary>
+    /// <summary>Sets the header's maximum timestamp, which some producers omit. LogAppendTime topics stamp their batches on append.</summary>
     /// <param name="batch">The broker's own copy.</param>
     public static void Correct(TopicSettings topic, BatchLease batch, long maxTimestamp)
     {
@@ -49,9 +49,9 @@ internal static class BatchAdmission
         }
     }
 
-    /// <summary>Compresses a batch as the topic wants it, where its producer did not.</summary>
+    /// <summary>Recompresses a batch whose codec differs from the topic's compression.type.</summary>
     /// <param name="batch">Has passed <see cref="Check"/>.</param>
-    /// <param name="bytesMax">What there is room for, beside the topic's own limit.</param>
+    /// <param name="bytesMax">A size limit in addition to the topic's.</param>
     /// <param name="packed">Null: the batch is kept as it is, or refused.</param>
     public static BatchRefusal? Recompress(TopicPartition partition, TopicSettings topic, BatchView batch, int bytesMax, out BatchLease? packed)
     {

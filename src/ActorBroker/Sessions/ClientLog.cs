@@ -8,23 +8,22 @@ using Akka.Event;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>What the node's log and the cluster's history say about one client.</summary>
+/// <summary>Writes log lines and cluster events about one client.</summary>
 /// <remarks>Owner: the session's actor.</remarks>
 internal sealed class ClientLog(ILoggingAdapter log, IClientConnection connection, NodeServices node, SessionLogin login)
 {
-    /// <summary>Letters of a client's id, and of what it is refused for, that the log shows: both may hold what the client sent.</summary>
+    /// <summary>Length limits for the client ID and the error text, both of which can contain client input.</summary>
     private const int ClientIdShown = 100;
     private const int RefusalShown = 500;
 
-    /// <summary>What the client calls itself.</summary>
     public string? ClientId { get; set; }
 
-    /// <summary>The client for people: its address, and what it calls itself.</summary>
+    /// <summary>The client's address and ID, for the log.</summary>
     private string Name => string.IsNullOrEmpty(ClientId)
         ? connection.Client
         : $"{connection.Client} ({Printable(ClientId, ClientIdShown)})";
 
-    /// <summary>The same in a sentence of the history, where a port would say nothing.</summary>
+    /// <summary>The same for events, without the port.</summary>
     private string Who => string.IsNullOrEmpty(ClientId) ? $"a client at {connection.Address}" : $"client {Printable(ClientId, ClientIdShown)} at {connection.Address}";
 
     public void TellClosed(string why)
@@ -36,12 +35,11 @@ internal sealed class ClientLog(ILoggingAdapter log, IClientConnection connectio
         }
     }
 
-    /// <summary>Leaves a line about a request that was refused for good: a client that keeps its errors to itself loses everything otherwise, and
-    /// nobody knows. The same is told once a minute, since clients try again, also with new connections.</summary>
+    /// <summary>Logs a permanently rejected request, because a client that ignores errors would lose data unnoticed. Clients retry and reconnect, so identical rejections are logged once a minute.</summary>
     public void TellRefusal(RequestHeader header, string why)
     {
         why = Printable(why, RefusalShown);
-        var kind = string.Concat(why.Where(c => !char.IsAsciiDigit(c)));    // each record that is refused has an offset and a time of its own
+        var kind = string.Concat(why.Where(c => !char.IsAsciiDigit(c)));    // ignore the offsets and timestamps, which differ per record
         node.Events?.AddOfClient(EventOf(EventKinds.Refusal, $"refused {header.Key} to {Who}", why));
         if (node.Limits.RefusedRequests.TryPass(out var held, connection.Address, header.ClientId ?? "", (connection.Address, header.ClientId, header.Key, kind)))
         {
@@ -49,7 +47,7 @@ internal sealed class ClientLog(ILoggingAdapter log, IClientConnection connectio
         }
     }
 
-    /// <param name="quota">Which one, with its limit.</param>
+    /// <param name="quota">The quota's name and limit.</param>
     public void TellThrottled(TimeSpan pause, string quota) =>
         node.Events?.AddOfClient(EventOf(EventKinds.Throttle, $"throttled {Who} for {EventTrail.Seconds(pause)}", $"it exceeds the quota {quota}"));
 
@@ -59,7 +57,7 @@ internal sealed class ClientLog(ILoggingAdapter log, IClientConnection connectio
         TellDisconnect($"it was idle for {EventTrail.Seconds(node.Settings.IdleTimeout)} (broker.kafka.idle-timeout)");
     }
 
-    /// <summary>The connection has ended in a way that is nobody's fault.</summary>
+    /// <summary>Logs a normal end of the connection.</summary>
     public void TellEnded(string how) => log.Debug("Kafka client {0}: connection {1}", connection.Client, how);
 
     private void TellDisconnect(string why) => node.Events?.AddOfClient(EventOf(EventKinds.Disconnect, $"closed the connection of {Who}", why));

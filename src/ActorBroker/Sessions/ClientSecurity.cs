@@ -5,11 +5,11 @@ using ActorBroker.Security.Tls;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>How clients of a node say who they are, and whether that decides on what they may do.</summary>
-/// <param name="Desk">Null: nobody can log in.</param>
+/// <summary>A node's client authentication and authorization.</summary>
+/// <param name="Desk">Null if SASL is unavailable.</param>
 internal sealed record ClientSecurity(AccessSettings Access, CertificateUser CertificateUser, LoginDesk? Desk)
 {
-    /// <summary>Whoever reaches a port may do everything.</summary>
+    /// <summary>No authentication and no authorization.</summary>
     public static readonly ClientSecurity Open = new(AccessSettings.Off, CertificateUser.Cn, null);
 
     /// <inheritdoc cref="Security.SecuritySettings.CertificateRules"/>
@@ -21,6 +21,6 @@ internal sealed record ClientSecurity(AccessSettings Access, CertificateUser Cer
     /// <summary>Logs a warning about what a client configures, at a limited rate.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 
-    /// <summary>Null: nobody takes down who does what.</summary>
+    /// <summary>Null if auditing is off.</summary>
     public AuditTrail? Audit { get; init; }
 }

@@ -27,7 +27,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     private bool _isClosed;
     private bool _isStarting;
 
-    /// <param name="clock">Of this session; who keeps it tells <see cref="SessionCheck"/> when its time has come.</param>
+    /// <param name="clock">This session's timeouts. The listener sends <see cref="SessionCheck"/> when one is due.</param>
     public ClientSessionActor(IClientConnection connection, NodeServices node, RequestTable table, SessionClock clock)
     {
         _connection = connection;
@@ -62,13 +62,13 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
 
     public SessionLogin Login { get; }
 
-    /// <summary>Of a connection that another node has opened; null on all others.</summary>
+    /// <summary>Set only on connections that another node has opened.</summary>
     public PeerGate? Gate { get; set; }
 
     /// <inheritdoc cref="PendingRequest.ClientSoftware"/>
     public string ClientSoftware { get; set; } = "";
 
-    /// <summary>Nothing more is served; when all answers are sent the connection ends.</summary>
+    /// <summary>No more requests are served, and the connection closes after the last response.</summary>
     public bool IsEnding { get; set; }
 
     public ProducerSequences Sequences { get; } = new();
@@ -79,28 +79,28 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     /// <summary>Timestamp of the last read. Requests that arrive together share it, which saves clock readings.</summary>
     public long ArrivedAt { get; private set; }
 
-    /// <summary>What this connection holds of the node's memory for answers.</summary>
+    /// <summary>This connection's share of the node's response memory.</summary>
     public LimitShare Replies { get; }
 
     public SessionQuotas Quotas { get; }
 
-    /// <summary>What this connection's consumer has asked partitions for.</summary>
+    /// <summary>The fetches that this connection has parked in partitions.</summary>
     public StandingFetches Standing { get; }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>The client has to pause, and no request of it has begun to come.</summary>
+    /// <summary>The client is throttled, and no partial request is buffered.</summary>
     private bool IsResting => Quotas.IsPaused && !_received.HasBytes;
 
-    /// <summary>What the requests under way, and those whose answers are being sent, count for.</summary>
+    /// <summary>The memory charged for requests in progress and for those whose responses are being sent.</summary>
     private long CountedBytes => _requests.CountedBytes + _sender.CountedBytes;
 
     private int RequestBytesMax => Login.IsWanted ? SessionLogin.RequestBytesMax : Node.Settings.RequestBytesMax;
 
-    /// <summary>What the next frame asks for; null while that has not come.</summary>
+    /// <summary>The API key of the next frame, or null if it has not arrived.</summary>
     private ApiKey? ClaimedKey => Login.ExpectsToken ? ApiKey.SaslAuthenticate : _received.ClaimedKey;
 
-    /// <summary>A client's first question has come before the node has started: it is answered then, if that is soon.</summary>
+    /// <summary>A client request arrived before the node started. It waits briefly for the start.</summary>
     private bool IsHeld => _isStarting && ClaimedKey is { } key and not ApiKey.ApiVersions && !RequestTable.IsForPeers(key);
 
     private bool IsBusy =>
@@ -116,10 +116,10 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     /// <summary>A clock reading that far in the future, for <see cref="PendingRequest.Deadline"/>.</summary>
     public long DeadlineIn(TimeSpan timeout) => _deadlines.Add(Now(), timeout);
 
-    /// <summary>A batch of the request that is being handled, without copying it when that pays.</summary>
+    /// <summary>Leases a batch of the current request, without copying it if that is cheaper.</summary>
     public BatchLease Lease(ReadOnlyMemory<byte> batch) => _received.Lease(batch);
 
-    /// <summary>Another node is at the other end: its records must not wait for clients, whose records may wait for them.</summary>
+    /// <summary>Switches to the peer memory pool. Replication must not wait for clients, whose writes may wait for replication.</summary>
     public void ServeNode()
     {
         _memory.MoveTo(Node.Limits.Peers, CountedBytes);
@@ -128,7 +128,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
 
     public void LoggedIn() => _received.Use(RequestBytesMax, _memory.Limit, _memory.Turn);
 
-    /// <summary>Ends the connection after telling why in one line.</summary>
+    /// <summary>Logs the reason and closes the connection.</summary>
     public void Close(string why)
     {
         if (!_isClosed)
@@ -174,7 +174,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
                 OnServeClients();
                 break;
             case StartTakesLong:
-                Stop();    // another node may answer at once: a client that waited here would not ask it
+                Stop();    // disconnect, so that the client tries another node
                 break;
             default:
                 Unhandled(message);
@@ -202,7 +202,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         _received.Release();
         Standing.Close();
 
-        // What is being sent is not given back to the pool: the system may still read it.
+        // Buffers that are being sent are not returned to the pool, because the OS may still read them.
         _memory.Limit.Give(CountedBytes);
         Replies.Close();
         if (Gate?.Peer is { } peer)
@@ -220,7 +220,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
 
         if (IsBusy)
         {
-            _memory.Turn.End();    // others need not wait for what this session waits for
+            _memory.Turn.End();    // do not block other sessions while this one cannot read
             return;
         }
 
@@ -262,7 +262,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         ReceiveMore();
     }
 
-    /// <summary>Whose turn it is keeps all others waiting until its request is complete.</summary>
+    /// <summary>Queues for memory. A turn blocks all other waiters until its request is complete, so unauthorized clients get none.</summary>
     private void WaitForRoom()
     {
         if (Gate?.Peer is null && Login.IsStranger())
@@ -320,7 +320,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         {
             Standing.OnReply(reply);
             ReplyReturns.GiveBack(reply, Replies);
-            Continue();    // what it held may be what the session waited for
+            Continue();    // the released memory may unblock the session
             return;
         }
 
@@ -345,7 +345,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
 
     private void OnRoomFree()
     {
-        _clock.Received(Now());     // the time in the queue is not the client's
+        _clock.Received(Now());    // time spent queued does not count against the client
         ReceiveMore();
     }
 
@@ -385,7 +385,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>After answers: send them, then serve what was held back.</summary>
+    /// <summary>Sends completed responses, then resumes buffered requests.</summary>
     private void Continue()
     {
         SendDone();

@@ -1,12 +1,12 @@
 namespace ActorBroker.Sessions;
 
-/// <summary>To a session, from its connection: bytes have come, or the end.</summary>
+/// <summary>Tells a session that its connection has data or has closed.</summary>
 internal sealed record Readable
 {
     public static readonly Readable Instance = new();
 }
 
-/// <summary>To a session, from its connection: what it was sending is gone, or cannot be sent.</summary>
+/// <summary>Tells a session that a send has completed or failed.</summary>
 internal sealed record Sent
 {
     public static readonly Sent Instance = new();

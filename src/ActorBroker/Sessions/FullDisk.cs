@@ -8,7 +8,7 @@ namespace ActorBroker.Sessions;
 /// <summary>Refuses records while this node or a partition's majority is short of disk space (broker.storage.free-bytes-min).</summary>
 internal static class FullDisk
 {
-    /// <summary>Why a partition takes no records now; null: it does. Where other nodes have it as well, one of them is to lead it.</summary>
+    /// <summary>Returns why a partition rejects writes, or null. If the local disk is full, it also asks a replicated partition to transfer its leadership.</summary>
     public static string? WhyRefused(NodeServices node, TopicPartition partition, PartitionRoute route)
     {
         if (node.Storage.Space.Shortage is not { } shortage)

@@ -5,8 +5,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>A request that asks several actors and answers when all have replied, or their time is over.</summary>
-/// <remarks>Owner and only caller: the session's actor. A part is numbered by the handler and asked at most once.</remarks>
+/// <summary>A scatter-gather request: it messages several actors, and responds when all have replied or on timeout.</summary>
+/// <remarks>Used only by the session's actor. The handler numbers the parts, and sends each at most once.</remarks>
 internal abstract class GatherCall(PendingRequest request) : IReplyTarget
 {
     private PartSet _waiting;
@@ -50,13 +50,13 @@ internal abstract class GatherCall(PendingRequest request) : IReplyTarget
     {
     }
 
-    /// <summary>Puts the reply to one part into the answer.</summary>
+    /// <summary>Adds one part's reply to the response.</summary>
     protected abstract void Take(int part, IReply reply);
 
-    /// <summary>Puts into the answer that one part did not reply in time.</summary>
+    /// <summary>Marks one part as timed out in the response.</summary>
     protected abstract void TimedOut(int part);
 
-    /// <summary>Applies an admin request's own timeout. To be called before any part is asked.</summary>
+    /// <summary>Applies an admin request's timeout. Call it before sending any part.</summary>
     protected void UseTimeout(int timeoutMs) => _timeout = AdminTimeouts.Of(Request, timeoutMs);
 
     protected void Ask(int part, IActorRef actor, object message)
@@ -70,7 +70,7 @@ internal abstract class GatherCall(PendingRequest request) : IReplyTarget
         actor.Tell(message, Request.Session);
     }
 
-    /// <summary>To be called once all parts are asked: answers at once when none was.</summary>
+    /// <summary>Call it after sending all parts. Responds at once if there are none.</summary>
     protected void AnswerWhenAllReplied(TimeSpan timeout)
     {
         if (_waiting.Count == 0)

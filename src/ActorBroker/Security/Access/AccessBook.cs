@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Security.Access;
 
-/// <summary>The rules of a cluster, and what follows from them: who is not allowed something must not do it.</summary>
+/// <summary>A cluster's ACLs and their evaluation. Anything that is not allowed is denied.</summary>
 /// <remarks>Immutable; any thread.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AccessBook
@@ -25,8 +25,8 @@ public sealed class AccessBook
 
     public AccessBook With(IEnumerable<AccessRule> added, IEnumerable<AccessRule> removed) => new(Rules.Except(removed).Union(added));
 
-    /// <summary>Whether somebody may do something with a resource.</summary>
-    /// <param name="host">The address that they come from.</param>
+    /// <summary>Whether a principal may perform an operation on a resource.</summary>
+    /// <param name="host">The client's address.</param>
     public bool Allows(string principal, string host, AccessOperation operation, ResourceKind resource, string name)
     {
         if (ReservedNames.Has(resource, name) && !Allows(principal, host, AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName))
@@ -34,7 +34,7 @@ public sealed class AccessBook
             return false;
         }
 
-        // Events name all groups, topics and clients: a rule for all topics is not enough to read them.
+        // Events name all groups, topics and clients, so a wildcard topic ACL is not enough to read them.
         if (resource == ResourceKind.Topic && name == CausalEvent.Topic && operation != AccessOperation.Describe
             && !Allows(principal, host, operation is AccessOperation.Read or AccessOperation.DescribeConfigs ? AccessOperation.Describe : AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName))
         {
@@ -60,14 +60,14 @@ public sealed class AccessBook
         return isAllowed;
     }
 
-    /// <summary>Whether there can be a resource of a kind with which somebody may do this.</summary>
+    /// <summary>Whether the principal may perform the operation on at least one resource of this type.</summary>
     public bool AllowsSome(string principal, string host, AccessOperation operation, ResourceKind resource)
     {
         var own = Rules.Where(rule => rule.Resource == resource && rule.IsAbout(principal, host)).ToArray();
         return own.Any(rule => rule.Gives(operation) && !own.Any(other => other.Forbids(operation) && IsWithin(rule, other)));
     }
 
-    /// <summary>Whether one rule speaks of nothing that the other does not speak of.</summary>
+    /// <summary>Whether the other ACL covers every resource that this one matches.</summary>
     private static bool IsWithin(AccessRule rule, AccessRule other) =>
         other is { IsPrefix: false, Name: AccessRule.Everything }
         || (rule is not { IsPrefix: false, Name: AccessRule.Everything } && (other.IsPrefix ? other.Names(rule.Name) : !rule.IsPrefix && other.Name == rule.Name));

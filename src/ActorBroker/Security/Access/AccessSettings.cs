@@ -3,14 +3,14 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Security.Access;
 
-/// <summary>Whether rules are kept on a node, and who stands above them.</summary>
-/// <param name="IsOn">False: whoever reaches a port may do everything.</param>
-/// <param name="SuperUsers">As principals.</param>
+/// <summary>Whether a node enforces ACLs, and which users are exempt.</summary>
+/// <param name="IsOn">If false, every client may do everything.</param>
+/// <param name="SuperUsers">The principals of the super-users.</param>
 public sealed record AccessSettings(bool IsOn, ImmutableHashSet<string> SuperUsers)
 {
     public static readonly AccessSettings Off = new(false, []);
 
-    /// <summary>Rules let users read it, and no more; null: there is none.</summary>
+    /// <summary>The audit topic, or null. ACLs can grant only read access to it.</summary>
     public string? AuditTopic { get; init; }
 
     /// <summary>Finds the audit topic in the cluster's metadata; null: it is always <see cref="AuditTopic"/>.</summary>

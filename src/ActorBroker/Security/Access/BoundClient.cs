@@ -2,7 +2,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Security.Access;
 
-/// <summary>A client for which rules are kept, as they name it: for what is decided when its request is long answered.</summary>
+/// <summary>The identity of a client that is subject to ACLs, for checks made after its request has completed.</summary>
 internal sealed record BoundClient(string Principal, string Host)
 {
     public bool MayRead(string topic, AccessBook book) =>

@@ -2,15 +2,15 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Security.Access;
 
-/// <summary>What one client may do, by the rules of this moment.</summary>
-/// <remarks>Owner: the client's session. Answers are remembered until the rules change.</remarks>
-/// <param name="book">The rules that hold now.</param>
+/// <summary>One client's permissions under the current ACLs.</summary>
+/// <remarks>Owner: the client's session. Decisions are cached until the ACLs change.</remarks>
+/// <param name="book">Returns the current ACLs.</param>
 /// <param name="host">The client's address.</param>
 internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> book, string host)
 {
     private const int RememberedMax = 10_000;
 
-    /// <summary>No topic has a longer name; who makes up longer ones fills no memory with them.</summary>
+    /// <summary>The longest topic name. Longer names are not cached, so that a client cannot exhaust memory with them.</summary>
     private const int RememberedLettersMax = 249;
     private readonly Dictionary<(AccessOperation, ResourceKind, string), bool> _remembered = [];
     private AccessBook _known = AccessBook.Empty;
@@ -18,10 +18,9 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
     private string _user = Anonymous;
     private bool _isBound = settings.IsOn && !settings.SuperUsers.Contains(AccessRule.UserPrefix + Anonymous);
 
-    /// <summary>Who has not said who they are.</summary>
+    /// <summary>The user name of an unauthenticated client.</summary>
     public const string Anonymous = "ANONYMOUS";
 
-    /// <summary>Who the client is.</summary>
     public string User
     {
         get => _user;
@@ -36,13 +35,13 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
 
     public string Principal => AccessRule.UserPrefix + _user;
 
-    /// <summary>Whether rules are kept for this client; false: it may do everything.</summary>
+    /// <summary>Whether ACLs apply to this client. If not, it may do everything.</summary>
     public bool IsBound => _isBound;
 
     /// <summary>Null: it may do everything.</summary>
     public BoundClient? Bound => _isBound ? new BoundClient(Principal, host) : null;
 
-    /// <summary>No rule allows this client anything.</summary>
+    /// <summary>Whether no ACL allows this client anything.</summary>
     public bool HasNone()
     {
         if (_isBound && book() is var current && !ReferenceEquals(current, _lookedThrough.Book))
@@ -89,7 +88,7 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
         return answer;
     }
 
-    /// <summary>For what the same right on the cluster allows as well, such as creating a topic.</summary>
+    /// <summary>For operations that the same permission on the cluster also allows, such as creating a topic.</summary>
     public bool AllowsOrOnCluster(AccessOperation operation, ResourceKind resource, string name) =>
         Allows(operation, resource, name) || (Allows(operation, ResourceKind.Cluster, AccessRule.ClusterName) && !ChangesAudit(operation, resource, name)
             && (!ReservedNames.Has(resource, name) || Allows(AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName)));
@@ -97,7 +96,7 @@ internal sealed class ClientRights(AccessSettings settings, Func<AccessBook> boo
     /// <inheritdoc cref="AccessBook.AllowsSome"/>
     public bool AllowsSome(AccessOperation operation, ResourceKind resource) => !_isBound || book().AllowsSome(Principal, host, operation, resource);
 
-    /// <summary>What the client may do with a resource, as bits by the numbers of operations (KIP-430).</summary>
+    /// <summary>The authorized operations on a resource, as a bit field (KIP-430).</summary>
     public int OperationsOn(ResourceKind resource, string name)
     {
         var bits = 0;

@@ -2,7 +2,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Security.Access;
 
-/// <summary>What connectors and the schema registry keep in a cluster. Nodes act on it with all their rights, so it is only for those who may alter the cluster besides.</summary>
+/// <summary>The resources of connectors and the schema registry. Nodes act on their content with full permissions, so access also requires Alter on the cluster.</summary>
 internal static class ReservedNames
 {
     public static bool Has(ResourceKind resource, string name) =>

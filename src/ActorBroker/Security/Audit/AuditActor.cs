@@ -7,8 +7,8 @@ using Akka.Event;
 
 namespace ActorBroker.Security.Audit;
 
-/// <summary>Writes the audit log: a line of JSON for each entry, to files in the node's folder, and to a topic for all who are allowed to read it.</summary>
-/// <remarks>Files are closed at a size, and the oldest goes when there are too many, so that nobody fills the disk by being refused.</remarks>
+/// <summary>Writes the audit log as JSON lines, to files in the data directory and to a topic.</summary>
+/// <remarks>Files roll by size and the oldest is deleted, so that denied requests cannot fill the disk.</remarks>
 internal sealed class AuditActor : ReceiveActor, IWithTimers
 {
     private const int FileBytesMax = 64 * ByteSizes.MiB;
@@ -21,7 +21,7 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
     private ILogFile? _file;
     private Action<Produce>? _write;
 
-    /// <param name="folder">Its own.</param>
+    /// <param name="folder">A directory used only for the audit log.</param>
     /// <param name="topic">Null: files only.</param>
     public AuditActor(ILogFiles files, string folder, string? topic)
     {
@@ -91,7 +91,7 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>Once a minute.</summary>
+    /// <summary>Logs a warning, at most once a minute.</summary>
     private void Tell(string problem)
     {
         if (!Timers.IsTimerActive(nameof(Tell)))
@@ -104,5 +104,5 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
     private sealed record Told;
 }
 
-/// <summary>Tells an <see cref="AuditActor"/> by whom it writes to its topic.</summary>
+/// <summary>Gives an <see cref="AuditActor"/> the function that writes to its topic.</summary>
 internal sealed record AuditDoor(Action<Produce> Write);

@@ -2,12 +2,12 @@ using System.Text.Json;
 
 namespace ActorBroker.Security.Audit;
 
-/// <summary>Who wanted what, from where, and whether it was allowed. It has no secrets, and nothing of what records hold.</summary>
-/// <param name="ClientId">What the client calls itself; null: nothing.</param>
+/// <summary>One audited action: its user, origin and outcome. It contains no secrets and no record data.</summary>
+/// <param name="ClientId">The client ID, if any.</param>
 /// <param name="Action">The kind of a request, or <c>Login</c>.</param>
-/// <param name="What">What it was about.</param>
-/// <param name="Refusal">Why it was not allowed; null: it was.</param>
-/// <param name="Missing">Entries before this one that there was no time to write, or that were refusals above their limit.</param>
+/// <param name="What">The affected resources.</param>
+/// <param name="Refusal">Why the action was denied, or null if it was allowed.</param>
+/// <param name="Missing">The number of earlier entries dropped because of a full backlog or the rate limit on denials.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AuditEntry(DateTimeOffset Time, int Node, string User, string Address, string? ClientId, string Action, string What, string? Refusal, int Missing = 0)
 {

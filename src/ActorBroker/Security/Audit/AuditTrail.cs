@@ -4,27 +4,27 @@ using Akka.Actor;
 
 namespace ActorBroker.Security.Audit;
 
-/// <summary>Takes down who wanted what. Never holds anybody up: what there is no time for is counted.</summary>
+/// <summary>Submits entries to the audit log. Never blocks: entries that overflow the backlog are dropped and counted.</summary>
 /// <remarks>Any thread.</remarks>
 /// <param name="writer">An <see cref="AuditActor"/>.</param>
 internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
 {
-    /// <summary>The action of who says who it is. Where that is refused, the user is only a name that somebody has claimed.</summary>
+    /// <summary>The action for authentication. If it is denied, the user is only a claimed name.</summary>
     public const string Login = "Login";
 
-    /// <summary>The action of who is turned away before any request of theirs is looked at.</summary>
+    /// <summary>The action for a client that is rejected before any of its requests is processed.</summary>
     public const string Connect = "Connect";
 
     private const int WaitingMax = 10_000;
     private const int LettersMax = 250;
 
-    // Nobody washes the log away by being refused, and nobody alone uses up the room of a user: strangers are counted by address, and apart from users, who are counted by name.
+    // Denials are rate-limited so that they cannot flood the log: by address for unauthenticated clients, and separately by name for users.
     private readonly LogGate _strangers = Gate(clock);
     private readonly LogGate _users = Gate(clock);
     private readonly LogGate _repeatedLogins = Gate(clock);
     private readonly Backlog _waiting = new(WaitingMax);
 
-    /// <summary>How many changes can be taken down for certain: 0 to 5,000. The rest of the room is for those who come meanwhile.</summary>
+    /// <summary>How many changes can safely be audited now: 0 to 5,000. The rest of the backlog is left for concurrent entries.</summary>
     public int RoomForChanges => (int)Math.Max(0, (WaitingMax / 2) - _waiting.Count);
 
     public void Add(string user, string address, string? clientId, string action, string what, string? refusal = null)
@@ -46,7 +46,7 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
             refusal is null ? null : Words.Cut(refusal, 2 * LettersMax), (int)_waiting.TakeMissing())), ActorRefs.NoSender);
     }
 
-    /// <summary>Takes down a login of the kind that comes with each request: the same one once a minute.</summary>
+    /// <summary>Audits per-request authentication. Identical entries are written once a minute.</summary>
     public void AddRepeatedLogin(string user, string address, string clientId, string how)
     {
         if (_repeatedLogins.TryPass(out _, user, subject: (user, address, clientId, how)))

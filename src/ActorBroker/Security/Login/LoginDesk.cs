@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Sasl;
 
 namespace ActorBroker.Security.Login;
 
-/// <summary>Where clients of a node log in, by the SASL mechanism that they choose.</summary>
+/// <summary>Creates the SASL server for the mechanism that a client chooses.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class LoginDesk
 {
@@ -19,8 +19,8 @@ internal sealed class LoginDesk
     private readonly TokenKeys? _keys;
 
     /// <param name="find">The cluster's own users; see <see cref="UserDirectory"/>.</param>
-    /// <param name="random">Gives so many bytes that nobody can foresee.</param>
-    /// <param name="readKeys">Gets what is at the address of <see cref="TokenSettings.Keys"/>.</param>
+    /// <param name="random">Returns that many cryptographically random bytes.</param>
+    /// <param name="readKeys">Downloads the document at <see cref="TokenSettings.Keys"/>.</param>
     public LoginDesk(LoginSettings settings, Func<string, ImmutableArray<ScramCredential>> find, Func<int, byte[]> random, Func<Uri, Task<string>> readKeys, TimeProvider clock)
     {
         (_settings, _random, _clock) = (settings, random, clock);
@@ -28,11 +28,11 @@ internal sealed class LoginDesk
         _keys = settings.Tokens is { } tokens ? new TokenKeys(() => readKeys(tokens.Keys), clock, WarnOfKeys) : null;
     }
 
-    /// <summary>All nodes of a cluster know the same administrators, and nobody else what is kept of their passwords: so they make up the same things about users that there are not.</summary>
+    /// <summary>Derives a secret from the administrators' credentials, which all nodes share. Every node thus generates the same decoys for unknown users.</summary>
     private static byte[]? SecretOf(LoginSettings settings) => settings.Administrators.IsEmpty ? null : SHA256.HashData(
         [.. settings.Administrators.OrderBy(each => each.Key, StringComparer.Ordinal).SelectMany(each => each.Value.ServerKey)]);
 
-    /// <summary>All mechanisms that there can be.</summary>
+    /// <summary>All supported mechanisms.</summary>
     public static IReadOnlyList<string> Mechanisms { get; } = [Scram.NameOf(ScramMechanism.Sha256), Scram.NameOf(ScramMechanism.Sha512), Plain, Token];
 
     public UserDirectory Users { get; }
@@ -40,7 +40,7 @@ internal sealed class LoginDesk
     /// <summary>Writes a warning to the node's log.</summary>
     public Action<string>? Warn { get; init; }
 
-    /// <summary>Whether the node knows the user by its own settings: the password there counts, and nothing else.</summary>
+    /// <summary>Whether the user is defined in the node's settings. Only the password there is valid.</summary>
     public bool IsAdministrator(string user) => _settings.Administrators.ContainsKey(user);
 
     /// <param name="mechanism">One of <see cref="Mechanisms"/>.</param>

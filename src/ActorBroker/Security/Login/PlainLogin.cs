@@ -2,12 +2,12 @@ using System.Text;
 
 namespace ActorBroker.Security.Login;
 
-/// <summary>PLAIN (RFC 4616): the client tells name and password.</summary>
+/// <summary>SASL/PLAIN (RFC 4616): the client sends its name and password.</summary>
 internal sealed class PlainLogin(UserDirectory users) : ILogin
 {
     private static readonly UTF8Encoding Strict = new(false, throwOnInvalidBytes: true);
 
-    /// <param name="message"><c>[as whom] NUL name NUL password</c></param>
+    /// <param name="message"><c>[authzid] NUL name NUL password</c></param>
     public ValueTask<LoginStep> HearAsync(ReadOnlyMemory<byte> message) => new(Hear(message.Span));
 
     private LoginStep Hear(ReadOnlySpan<byte> message)

@@ -4,24 +4,24 @@ using ActorBroker.Kafka.Sasl;
 
 namespace ActorBroker.Security.Login;
 
-/// <summary>What is kept of a password: enough to recognize it, and not enough to log in with it (RFC 5802, RFC 7677).</summary>
+/// <summary>A stored password verifier. It cannot itself be used to authenticate (RFC 5802, RFC 7677).</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScramCredential(ScramMechanism Mechanism, int Iterations, byte[] Salt, byte[] StoredKey, byte[] ServerKey)
 {
-    /// <summary>Above it one login would take a core for a tenth of a second.</summary>
+    /// <summary>Above this, one authentication would take a tenth of a second of CPU time.</summary>
     public const int IterationsMax = 100_000;
 
     private const int SaltBytesMax = 256;
 
-    /// <param name="salt">Drawn for this credential.</param>
+    /// <param name="salt">Random, and unique to this credential.</param>
     public static ScramCredential Of(ScramMechanism mechanism, string password, byte[] salt, int iterations = Scram.IterationsMin) =>
         FromSalted(mechanism, Scram.SaltedPassword(mechanism, password, salt, iterations), salt, iterations);
 
-    /// <param name="saltedPassword">As a client has computed it, which so needs not tell the password.</param>
+    /// <param name="saltedPassword">Computed by the client, so that it never sends the password.</param>
     public static ScramCredential FromSalted(ScramMechanism mechanism, byte[] saltedPassword, byte[] salt, int iterations) => new(
         mechanism, iterations, salt, Scram.Hash(mechanism, Scram.ClientKey(mechanism, saltedPassword)), Scram.ServerKey(mechanism, saltedPassword));
 
-    /// <summary>Reads what <see cref="Scram.Keep"/> has written; null: it is something else.</summary>
+    /// <summary>Parses the output of <see cref="Scram.Keep"/>. Returns null for invalid text.</summary>
     public static ScramCredential? Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -36,7 +36,7 @@ public sealed record ScramCredential(ScramMechanism Mechanism, int Iterations, b
             : null;
     }
 
-    /// <summary>What is wrong with it, for people; null: nothing.</summary>
+    /// <summary>Returns why the credential is invalid, or null.</summary>
     public string? FindProblem() =>
         !Enum.IsDefined(Mechanism) ? $"there is no SCRAM mechanism {(sbyte)Mechanism}"
         : Iterations is < Scram.IterationsMin or > IterationsMax ? $"{Iterations} iterations; the allowed range is {Scram.IterationsMin} to {IterationsMax}"
@@ -44,10 +44,10 @@ public sealed record ScramCredential(ScramMechanism Mechanism, int Iterations, b
         : StoredKey.Length != Scram.HashBytes(Mechanism) || ServerKey.Length != Scram.HashBytes(Mechanism) ? "keys of the wrong length"
         : null;
 
-    /// <summary>Whether this is the password. Takes as long for a wrong one as for the right one.</summary>
+    /// <summary>Verifies a password in constant time.</summary>
     public bool Matches(string password) => CryptographicOperations.FixedTimeEquals(Of(Mechanism, password, Salt, Iterations).StoredKey, StoredKey);
 
-    public override string ToString() => Scram.NameOf(Mechanism);    // into no log by accident
+    public override string ToString() => Scram.NameOf(Mechanism);    // keeps the keys out of logs
 
     /// <summary>The text that <see cref="Parse"/> reads.</summary>
     internal string ToVerifier() => $"{Scram.NameOf(Mechanism)}${Iterations}:{Convert.ToBase64String(Salt)}"

@@ -5,8 +5,8 @@ using ActorBroker.Kafka.Sasl;
 
 namespace ActorBroker.Security.Login;
 
-/// <summary>SCRAM (RFC 5802, RFC 7677): both sides prove that they know the password, and neither tells it.</summary>
-/// <param name="nonce">Printable, without a comma; drawn for this login.</param>
+/// <summary>SASL/SCRAM (RFC 5802, RFC 7677): mutual authentication without sending the password.</summary>
+/// <param name="nonce">Random for each exchange; printable, without commas.</param>
 internal sealed class ScramLogin(ScramMechanism mechanism, UserDirectory users, string nonce) : ILogin
 {
     private const string Wrong = "wrong user or password";
@@ -33,7 +33,7 @@ internal sealed class ScramLogin(ScramMechanism mechanism, UserDirectory users, 
         return new(_credential is null ? HearFirst(text) : HearFinal(text, _credential));
     }
 
-    /// <param name="message"><c>n,[a=as whom],n=name,r=nonce[,extensions]</c></param>
+    /// <param name="message"><c>n,[a=authzid],n=name,r=nonce[,extensions]</c></param>
     private LoginStep HearFirst(string message)
     {
         var parts = message.Split(',');
@@ -71,7 +71,7 @@ internal sealed class ScramLogin(ScramMechanism mechanism, UserDirectory users, 
     {
         var parts = message.Split(',');
         var proof = new byte[Scram.HashBytes(mechanism)];
-        // librdkafka up to 2.6 says its own nonce twice. Ours, which proves that this login is new, is at the end.
+        // librdkafka up to 2.6 sends its nonce twice. The server's nonce, which prevents replay, is at the end.
         if (parts.Length != 3 || parts[0] != $"c={_binding}" || !parts[1].StartsWith("r=", StringComparison.Ordinal) || !parts[1].EndsWith(_nonces, StringComparison.Ordinal) || !parts[2].StartsWith("p=", StringComparison.Ordinal)
             || !Convert.TryFromBase64String(parts[2][2..], proof, out var length) || length != proof.Length)
         {
@@ -85,7 +85,7 @@ internal sealed class ScramLogin(ScramMechanism mechanism, UserDirectory users, 
             : LoginStep.Refused(Wrong, _user);
     }
 
-    /// <summary>A comma is written =2C there, and = itself =3D. Null: something else follows on an =.</summary>
+    /// <summary>Decodes =2C to a comma and =3D to an equals sign. Returns null for any other escape.</summary>
     private static string? NameIn(string text)
     {
         var name = text.Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "\0", StringComparison.Ordinal);

@@ -2,20 +2,20 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace ActorBroker.Security.Login;
 
-/// <summary>The keys that an issuer signs its tokens with. It may take new ones at any time.</summary>
-/// <remarks>Any thread; those who ask at the same time share one look.</remarks>
+/// <summary>Caches an issuer's signing keys, which can rotate at any time.</summary>
+/// <remarks>Thread-safe. Concurrent callers share one download.</remarks>
 /// <param name="read">Gets the issuer's JSON Web Key Set (RFC 7517).</param>
 /// <param name="report">Receives the reason each time that the keys cannot be read.</param>
 internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Action<string>? report = null)
 {
-    /// <summary>Who sends tokens with keys that there are not does not have the issuer asked all the time.</summary>
+    /// <summary>Keeps tokens with unknown keys from causing constant requests to the issuer.</summary>
     private static readonly TimeSpan AgeMin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan AgeMax = TimeSpan.FromHours(1);
 
     private Look? _last;
 
-    /// <param name="isNew">Those that are known did not do.</param>
-    /// <returns>None: they cannot be had.</returns>
+    /// <param name="isNew">Requests a refresh, because no cached key matched.</param>
+    /// <returns>An empty list if the keys are unavailable.</returns>
     public Task<IReadOnlyList<SecurityKey>> GetAsync(bool isNew)
     {
         var last = Volatile.Read(ref _last);
@@ -36,7 +36,7 @@ internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Act
         return look.Keys;
     }
 
-    /// <summary>While the issuer cannot be reached its old keys are good.</summary>
+    /// <summary>Keeps the previous keys while the issuer is unreachable.</summary>
     private async Task ReadAsync(Look? before, TaskCompletionSource<IReadOnlyList<SecurityKey>> done)
     {
         IReadOnlyList<SecurityKey> keys;
@@ -46,7 +46,7 @@ internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Act
             keys = [.. new JsonWebKeySet(await read().ConfigureAwait(false)).GetSigningKeys()];
             problem = keys.Count == 0 ? "it has no signing keys" : null;
         }
-        catch (Exception cause)    // whatever it is, those who wait have to hear of it
+        catch (Exception cause)    // waiting callers must be completed after any failure
         {
             keys = before?.Keys.Result ?? [];
             problem = cause is ArgumentException ? "it is not a JSON Web Key Set" : cause.GetBaseException().Message.TrimEnd('.');

@@ -4,16 +4,16 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace ActorBroker.Security.Login;
 
-/// <summary>OAUTHBEARER (RFC 7628): the client shows a token that somebody has signed whom this cluster trusts.</summary>
+/// <summary>SASL/OAUTHBEARER (RFC 7628): the client presents a token signed by a trusted issuer.</summary>
 internal sealed class TokenLogin(TokenSettings settings, TokenKeys keys, TimeProvider clock) : ILogin
 {
     private const char Separator = '\x01';
     private const string Scheme = "auth=Bearer ";
 
-    /// <summary>Clocks differ by so much.</summary>
+    /// <summary>The tolerated clock skew.</summary>
     private static readonly TimeSpan Skew = TimeSpan.FromSeconds(30);
 
-    /// <summary>Signatures that only the issuer can make; a key that others know, too, would make each of them an issuer.</summary>
+    /// <summary>Asymmetric algorithms only: any holder of a shared key could issue tokens.</summary>
     private static readonly string[] Algorithms =
     [
         SecurityAlgorithms.RsaSha256, SecurityAlgorithms.RsaSha384, SecurityAlgorithms.RsaSha512,
@@ -21,7 +21,7 @@ internal sealed class TokenLogin(TokenSettings settings, TokenKeys keys, TimePro
         SecurityAlgorithms.EcdsaSha256, SecurityAlgorithms.EcdsaSha384, SecurityAlgorithms.EcdsaSha512,
     ];
 
-    /// <param name="message"><c>n,[a=as whom], 01 auth=Bearer TOKEN 01 [more 01]… 01</c></param>
+    /// <param name="message"><c>n,[a=authzid], 01 auth=Bearer TOKEN 01 [more 01]… 01</c></param>
     public ValueTask<LoginStep> HearAsync(ReadOnlyMemory<byte> message)
     {
         var parts = Encoding.UTF8.GetString(message.Span).Split(Separator);

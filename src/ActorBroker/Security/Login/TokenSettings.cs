@@ -2,15 +2,15 @@ using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Security.Login;
 
-/// <summary>broker.security.oauth.* – whose tokens let clients in (OAUTHBEARER, KIP-255).</summary>
-/// <param name="Keys">Where the issuer tells its public keys (a JSON Web Key Set): an address, or a file.</param>
+/// <summary>broker.security.oauth.* – the trusted token issuer (OAUTHBEARER, KIP-255).</summary>
+/// <param name="Keys">The URL or file of the issuer's JSON Web Key Set.</param>
 /// <param name="Audience">Comma-separated audiences, of which a token needs one; <c>*</c> turns the check off.</param>
 /// <param name="UserClaim">Which claim of a token is the user's name.</param>
 public sealed record TokenSettings(Uri Keys, string Issuer, string Audience, string UserClaim)
 {
     internal const string AnyAudience = "*";
 
-    /// <returns>Null: no tokens are taken.</returns>
+    /// <returns>Null if OAuth is not configured.</returns>
     public static TokenSettings? Read(SettingsReader at)
     {
         ArgumentNullException.ThrowIfNull(at);

@@ -5,13 +5,11 @@ using Akka.Remote.Transport;
 
 namespace ActorBroker.Security.Tls;
 
-/// <summary>Akka.Remote's TCP transport, for which a handshake that fails is a connection that fails, and no more.</summary>
-/// <remarks>That transport ends its actor system when a handshake that it has begun fails (akka.net, pull requests 7839 and 7939), and no setting says otherwise: a node
-/// that is killed at that moment, or has an old certificate, would take all with it that dial it. So it gets an actor system of its own, which does not end that way, and
-/// has nothing to do but to pass the log on.</remarks>
+/// <summary>Wraps Akka.Remote's TCP transport, so that a failed TLS handshake fails only its connection.</summary>
+/// <remarks>That transport terminates its actor system when an outbound handshake fails (akka.net pull requests 7839 and 7939), and no setting prevents it. A node that is killed mid-handshake or has an expired certificate would stop every node that connects to it. So the transport gets a separate actor system, which does not terminate that way and only relays the log.</remarks>
 internal sealed class AkkaTlsTransport : Transport
 {
-    /// <summary>Puts this one in the place of Akka's.</summary>
+    /// <summary>Replaces Akka's transport with this one.</summary>
     public const string Setting = "akka.remote.dot-netty.tcp.transport-class = \"ActorBroker.Security.Tls.AkkaTlsTransport, ActorBroker\"";
 
     /// <summary>As Akka.Remote's own defaults name it.</summary>

@@ -4,9 +4,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActorBroker.Security.Tls;
 
-/// <summary>A certificate with its key, and the authorities that it is used with, as they are in files of PEM.</summary>
-/// <param name="Context">The certificate, and those between it and the authority.</param>
-/// <param name="Authorities">Empty: those that this machine believes.</param>
+/// <summary>A certificate, its private key and the trusted CAs, loaded from PEM files.</summary>
+/// <param name="Context">The certificate and its intermediates.</param>
+/// <param name="Authorities">If empty, the system's trust store is used.</param>
 internal sealed record CertificateFiles(X509Certificate2 Certificate, SslStreamCertificateContext Context, X509Certificate2Collection Authorities)
 {
     /// <exception cref="CertificateException">A file cannot be read, or holds something else; the message says which.</exception>
@@ -28,7 +28,7 @@ internal sealed record CertificateFiles(X509Certificate2 Certificate, SslStreamC
         return new CertificateFiles(certificate, SslStreamCertificateContext.Create(certificate, others, offline: true), authorities);
     }
 
-    /// <summary>What a certificate of somebody else is held against. Nothing is fetched from addresses in it: anybody can show one.</summary>
+    /// <summary>The policy for validating remote certificates. It downloads nothing, because their URLs are untrusted.</summary>
     public X509ChainPolicy Policy()
     {
         var policy = new X509ChainPolicy
@@ -51,7 +51,7 @@ internal sealed record CertificateFiles(X509Certificate2 Certificate, SslStreamC
 
         using (certificate)
         {
-            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);    // Windows shows no key that only memory has
+            return X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);    // Windows TLS cannot use an ephemeral key
         }
     }
 

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActorBroker.Security.Tls;
 
-/// <summary>What of a client's certificate is its user's name.</summary>
+/// <summary>Which part of a client certificate is the user name.</summary>
 public enum CertificateUser
 {
     /// <summary>The common name of its subject.</summary>
@@ -17,8 +17,7 @@ public enum CertificateUser
     Dns,
 }
 
-/// <summary>Reads a user's name from a certificate that was found to be good. Names are taken apart as they are encoded: what a text looks like says nothing, since an O
-/// may be called "x,CN=admin".</summary>
+/// <summary>Extracts the user name from a validated certificate. It parses the encoded name instead of its text, since an O attribute may contain "x,CN=admin".</summary>
 internal static class CertificateNames
 {
     private const string CommonName = "2.5.4.3";
@@ -52,7 +51,7 @@ internal static class CertificateNames
         }
     }
 
-    /// <summary>Of a part that has several (X.501, 9.3), which the base library does not take apart.</summary>
+    /// <summary>Parses a multi-valued RDN (X.501, 9.3), which .NET does not.</summary>
     private static List<(Oid Oid, string Value)> Elements(ReadOnlyMemory<byte> part)
     {
         var elements = new List<(Oid, string)>();

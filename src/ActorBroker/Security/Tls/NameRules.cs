@@ -2,9 +2,8 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Security.Tls;
 
-/// <summary>Makes a user's name of the name in a certificate, by rules as Kafka has them (ssl.principal.mapping.rules, KIP-371):
-/// <c>RULE:CN=([^,]+),OU=services/$1/L, DEFAULT</c>. The first one that fits the whole name counts.</summary>
-/// <remarks>Immutable; any thread. No pattern backtracks: its time rises with the length of the name alone.</remarks>
+/// <summary>Maps a certificate's name to a user name with Kafka's ssl.principal.mapping.rules (KIP-371): <c>RULE:CN=([^,]+),OU=services/$1/L, DEFAULT</c>. The first rule that matches the whole name applies.</summary>
+/// <remarks>Immutable and thread-safe. Patterns do not backtrack, so matching takes linear time.</remarks>
 public sealed partial class NameRules
 {
     /// <summary>Every name stays as it is.</summary>
@@ -14,7 +13,7 @@ public sealed partial class NameRules
 
     private NameRules(IReadOnlyList<Rule> rules) => _rules = rules;
 
-    /// <exception cref="FormatException">The message says which rule is none.</exception>
+    /// <exception cref="FormatException">A rule is invalid.</exception>
     public static NameRules Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -35,7 +34,7 @@ public sealed partial class NameRules
         return new NameRules(rules);
     }
 
-    /// <returns>Null: no rule fits, or the one that does leaves nothing.</returns>
+    /// <returns>Null if no rule matches, or the result is empty.</returns>
     public string? UserOf(string name) => _rules.Select(rule => rule.Apply(name)).FirstOrDefault(user => user is not null) is { Length: > 0 } found ? found : null;
 
     [GeneratedRegex(@"\G\s*(DEFAULT|RULE:(?<pattern>(\\.|[^\\/])*)/(?<replacement>(\\.|[^\\/])*)/(?<case>[LU]?))\s*(,\s*|\z)")]

@@ -6,13 +6,13 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActorBroker.Security.Tls;
 
-/// <summary>How a node shows who it is, and sees who others are. Files that are changed are read anew: a certificate is renewed while the node runs.</summary>
-/// <remarks>Any thread. Connections that there are keep what they began with.</remarks>
+/// <summary>A node's certificate and trusted CAs. Changed files are reloaded, so certificates rotate without a restart.</summary>
+/// <remarks>Thread-safe. Existing connections are not affected by a reload.</remarks>
 internal sealed class NodeCertificates
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>So long before its end somebody is told, once a day, that the certificate has one.</summary>
+    /// <summary>How long before expiry the daily warning starts.</summary>
     private static readonly TimeSpan ToldBefore = TimeSpan.FromDays(21);
     private static readonly TimeSpan ToldEvery = TimeSpan.FromDays(1);
 
@@ -27,8 +27,8 @@ internal sealed class NodeCertificates
     private long _lookedAt;
     private DateTimeOffset _toldAt;
 
-    /// <param name="warn">Hears of files that cannot be used any more; the node goes on with what it had.</param>
-    /// <exception cref="CertificateException">They cannot be used to begin with.</exception>
+    /// <param name="warn">Receives warnings, such as a failed reload. The node then keeps its previous certificate.</param>
+    /// <exception cref="CertificateException">The files are unusable at startup.</exception>
     public NodeCertificates(TlsSettings settings, TimeProvider clock, Action<string> warn)
     {
         (_settings, _clock, _warn) = (settings, clock, warn);
@@ -76,14 +76,14 @@ internal sealed class NodeCertificates
         }
     }
 
-    /// <param name="host">That the other one's certificate must name.</param>
+    /// <param name="host">The name that the peer's certificate must have.</param>
     public SslClientAuthenticationOptions ForNode(string host)
     {
         var files = Latest();
         return new SslClientAuthenticationOptions { TargetHost = host, ClientCertificateContext = files.Context, CertificateChainPolicy = files.Policy() };
     }
 
-    /// <summary>Whether a certificate is from an authority that this node believes, in date, good for servers, and for one of the names that nodes have: those of clients make nobody a node.</summary>
+    /// <summary>Whether a certificate identifies a node: it is trusted, valid now, allowed for server authentication, and has a node's name. A client certificate does not qualify.</summary>
     public bool IsOfNode(X509Certificate2 certificate)
     {
         if (!certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().SelectMany(uses => uses.EnhancedKeyUsages.Cast<Oid>()).Any(use => use.Value == ServerUse))
@@ -160,7 +160,7 @@ internal sealed class NodeCertificates
                 _warn($"the node's new certificate cannot be used, and the old one stays: {cause.Message}");
             }
 
-            (_stamp, _toldAt) = (stamp, default);    // half a file is read again when the other half is there
+            (_stamp, _toldAt) = (stamp, default);    // a half-written file is reloaded when it changes again
         }
 
         TellOfAge(Volatile.Read(ref _files).Certificate);
@@ -180,7 +180,7 @@ internal sealed class NodeCertificates
         }
     }
 
-    /// <summary>Of what is in the files: behind a link another file may stand, with the link as old as ever.</summary>
+    /// <summary>Hashes the contents, because a symbolic link's timestamp does not change with its target.</summary>
     private string Stamp()
     {
         try
@@ -191,17 +191,17 @@ internal sealed class NodeCertificates
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            return "";    // whoever reads them says why
+            return "";    // loading the files reports the error
         }
     }
 }
 
-/// <summary>Whether clients have to show a certificate, too.</summary>
+/// <summary>Whether clients must present a certificate (mTLS).</summary>
 public enum ClientCertificates
 {
     None,
 
-    /// <summary>Who shows none may come in, as one without a name.</summary>
+    /// <summary>A client without a certificate connects as anonymous.</summary>
     Wanted,
     Required,
 }

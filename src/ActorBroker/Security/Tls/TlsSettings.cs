@@ -2,10 +2,10 @@ using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Security.Tls;
 
-/// <summary>broker.security.certificate and what belongs to it: files in PEM.</summary>
-/// <param name="Certificate">The node's certificate, and those between it and the authority.</param>
-/// <param name="Authorities">Whose certificates of clients and other nodes are believed; null: those that this machine believes.</param>
-/// <param name="Nodes">Common names of the certificates by which nodes and applications come to the Akka port; with a * at its end, what a name begins with. Empty: any name.</param>
+/// <summary>broker.security.certificate and related settings. All files are PEM.</summary>
+/// <param name="Certificate">The node's certificate and its intermediates.</param>
+/// <param name="Authorities">The CAs trusted for clients and nodes, or null for the system's trust store.</param>
+/// <param name="Nodes">The common names accepted at the Akka port. A trailing * matches a prefix, and an empty list accepts any name.</param>
 public sealed record TlsSettings(string Certificate, string Key, string? Authorities, IReadOnlyList<string> Nodes)
 {
     /// <returns>Null: the node has no certificate.</returns>

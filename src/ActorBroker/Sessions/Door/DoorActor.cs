@@ -16,13 +16,12 @@ using Akka.Actor;
 
 namespace ActorBroker.Sessions.Door;
 
-/// <summary>Writes and reads records for actors of other systems, in the messages of <see cref="BrokerDoor"/>. What another node leads is passed on
-/// to the door there, once.</summary>
+/// <summary>The Akka gateway: produces and reads records for remote actors, using the messages of <see cref="BrokerDoor"/>. A request for a partition led elsewhere is forwarded once, to the leader's gateway.</summary>
 internal sealed class DoorActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long after another node has created a topic this one looks for it again.</summary>
+    /// <summary>How often to poll the local metadata for a newly created topic.</summary>
     private static readonly TimeSpan NewsInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly NodeServices _node;
@@ -30,7 +29,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
     private readonly int _frameBytes = RemoteFrame.RecordBytesMax(Context.System.Settings.Config);
     private readonly Dictionary<RequestId, DoorCall> _calls = [];
 
-    /// <summary>Records for topics that are being created, in their order.</summary>
+    /// <summary>Records waiting for their topic to be created, in arrival order.</summary>
     private readonly Dictionary<string, List<RequestId>> _creating = [];
     private readonly BatchWriter _writer = new();
     private readonly ClientRights _rights;
@@ -39,7 +38,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
 
     private readonly bool _isOwn;
 
-    /// <param name="isOwn">It writes what the node itself has to write, and serves nobody else: its messages cannot come from outside.</param>
+    /// <param name="isOwn">True for the internal gateway, which writes only the node's records and accepts no client messages.</param>
     public DoorActor(NodeServices node, DoorSettings settings, bool isOwn)
     {
         (_node, _settings, _isOwn) = (node, settings, isOwn);
@@ -165,7 +164,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
             Self);
     }
 
-    /// <summary>The audit log's topic says all of its settings itself: whoever may change the defaults of the cluster could empty it otherwise.</summary>
+    /// <summary>The audit topic sets every config explicitly, so that a change to the cluster defaults cannot empty it.</summary>
     private ImmutableDictionary<string, string> ConfigsOf(string topic) => topic == _node.Security.Access.AuditTopic
         ? (_node.TopicDefaults with { CleanupPolicy = CleanupPolicy.Delete }).AsConfigs()
         : ImmutableDictionary<string, string>.Empty;
@@ -179,11 +178,11 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         }
         catch (LogIOException)
         {
-            return true;    // nothing is known, as on a file system that does not tell
+            return true;    // some file systems do not report free space
         }
     }
 
-    /// <summary>Goes on with what waits for a topic, once this node knows it.</summary>
+    /// <summary>Resumes the requests that wait for a topic, once it is in the local metadata.</summary>
     private void CarryCreated(string topic)
     {
         if (_node.Metadata.Current.Topic(topic) is not null)
@@ -210,7 +209,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <returns>Null: the caller was told, or another node does it.</returns>
+    /// <returns>Null if the request has failed or was forwarded.</returns>
     private PartitionRoute? Find(DoorCall call, int partition)
     {
         call.Place = new TopicPartition(call.Topic, partition);
@@ -286,7 +285,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         route.Actor.Tell(new Append(Begin(call), packed ?? BatchLease.CopyOf(batch), Acks.All), Self);
     }
 
-    /// <returns>False: the record does not wait, and is still to be appended.</returns>
+    /// <returns>False if the record is not delayed, so the caller must append it.</returns>
     private bool HasDelayed(DoorCall call, PartitionRoute route, BatchView batch)
     {
         if (BatchCheck.CheckRecords(batch, out var times) != BatchError.None || !DelayAdmission.MayWait(route.Settings, times))
@@ -392,7 +391,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>A partition that is still being opened would not hear it.</summary>
+    /// <summary>Waits until the fetch is parked, because a partition that is still opening would miss the command.</summary>
     private void CompleteIfParked(RequestId id, DoorCall call)
     {
         if (call is { IsParked: true, HasWaited: true })
@@ -432,21 +431,21 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
             call.Fail($"it took longer than {_settings.RequestTimeout} (broker.door.request-timeout)", isRetriable: true, Self);
         }
 
-        // Nobody answers for a topic whose controller has gone.
+        // The controller may have died without replying, so forget creations whose requests have all expired.
         foreach (var (topic, _) in _creating.Where(each => !each.Value.Exists(_calls.ContainsKey)).ToArray())
         {
             _creating.Remove(topic);
         }
     }
 
-    /// <summary>Timer: the question has waited long enough for records.</summary>
+    /// <summary>Timer: the read's maximum wait has elapsed.</summary>
     private sealed record WaitOver(RequestId Id);
 
     private sealed record CheckTick;
 
-    /// <summary>Timer: the topic may be known here by now.</summary>
+    /// <summary>Timer: check again whether the topic is in the local metadata.</summary>
     private sealed record NewsTick(string Topic);
 }
 
-/// <summary>Command of the node itself, to a <see cref="DoorActor"/> of its own. It has no serializer: nobody outside can send it.</summary>
+/// <summary>Command to the node's internal <see cref="DoorActor"/>. It has no serializer, so remote systems cannot send it.</summary>
 internal sealed record OwnProduce(Produce Command);

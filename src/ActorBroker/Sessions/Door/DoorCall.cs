@@ -6,9 +6,9 @@ using Akka.Actor;
 
 namespace ActorBroker.Sessions.Door;
 
-/// <summary>One request at the door, until it is answered.</summary>
+/// <summary>A pending gateway request.</summary>
 /// <remarks>Owner: the <see cref="DoorActor"/>.</remarks>
-/// <param name="isPassedOn">Another node's door has sent it here.</param>
+/// <param name="isPassedOn">Another node's gateway has forwarded it.</param>
 internal sealed class DoorCall(IActorRef client, IDoorMessage message, bool isPassedOn, TimeSpan deadline)
 {
     public IActorRef Client => client;
@@ -24,22 +24,22 @@ internal sealed class DoorCall(IActorRef client, IDoorMessage message, bool isPa
     /// <summary>On the node's own clock.</summary>
     public TimeSpan Deadline { get; set; } = deadline;
 
-    /// <summary>The node whose own record it is, if that waits to hear that it is written.</summary>
+    /// <summary>The node that forwarded this internal record and awaits its acknowledgement, if any.</summary>
     public NodeId? Waiting { get; init; }
 
-    /// <summary>Which partition it came to be about.</summary>
+    /// <summary>The resolved partition.</summary>
     public TopicPartition Place { get; set; }
 
-    /// <summary>Who was asked to read.</summary>
+    /// <summary>The partition actor that serves the read.</summary>
     public IActorRef? Partition { get; set; }
 
-    /// <summary>The partition has nothing to read yet, and keeps the question.</summary>
+    /// <summary>The partition has parked the fetch until records arrive.</summary>
     public bool IsParked { get; set; }
 
-    /// <summary>Its record waits, and has no offset yet.</summary>
+    /// <summary>The record is delayed, and has no offset yet.</summary>
     public bool IsDelayed { get; set; }
 
-    /// <summary>As long as the question says.</summary>
+    /// <summary>The read's maximum wait has elapsed.</summary>
     public bool HasWaited { get; set; }
 
     /// <summary>Where reading begins.</summary>

@@ -4,9 +4,9 @@ using ActorBroker.Messages.Door;
 
 namespace ActorBroker.Sessions.Door;
 
-/// <summary>The records of batches as a door tells them, as many as one message can have.</summary>
+/// <summary>Converts batches to gateway records, as many as fit into one message.</summary>
 /// <param name="from">Records before it are left out.</param>
-/// <param name="bytesMax">What the reader wants of them; the first comes also when it has more, or nobody could read on behind it.</param>
+/// <param name="bytesMax">The reader's size limit. The first record may exceed it, so that the reader can make progress.</param>
 /// <param name="frameBytes">What the node can send in one message.</param>
 internal sealed class DoorRecords(Offset from, int bytesMax, int frameBytes = int.MaxValue)
 {
@@ -18,10 +18,10 @@ internal sealed class DoorRecords(Offset from, int bytesMax, int frameBytes = in
 
     public IReadOnlyList<DoorRecord> Items => _items;
 
-    /// <summary>Where reading goes on when not all of them fit; null: behind the batches.</summary>
+    /// <summary>The offset to resume from, or null if all records fit.</summary>
     public long? Next { get; private set; }
 
-    /// <returns>Null, or why they cannot be told.</returns>
+    /// <returns>An error message, or null.</returns>
     public string? Take(ReadOnlySpan<byte> batches)
     {
         var sequence = new BatchSequence(batches, int.MaxValue);

@@ -2,13 +2,13 @@ using System.Collections.Concurrent;
 
 namespace ActorBroker.Sessions.Door;
 
-/// <summary>Where partitions end that only other nodes have, as these last said.</summary>
+/// <summary>The last known end offsets of partitions that have no replica on this node.</summary>
 /// <remarks>Written by <see cref="RemoteEndsActor"/> alone, read from any thread.</remarks>
 internal sealed class RemoteEnds
 {
     private readonly ConcurrentDictionary<(Guid TopicId, int Partition), long> _ends = new();
 
-    /// <summary>Null: not heard yet.</summary>
+    /// <summary>Returns null if the offset is not known yet.</summary>
     public long? Find(Guid topicId, int partition) => _ends.TryGetValue((topicId, partition), out var end) ? end : null;
 
     public void Set((Guid TopicId, int Partition) partition, long end) => _ends[partition] = end;

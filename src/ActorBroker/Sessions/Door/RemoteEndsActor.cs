@@ -4,13 +4,13 @@ using Akka.Actor;
 
 namespace ActorBroker.Sessions.Door;
 
-/// <summary>Command to <see cref="RemoteEndsActor"/>: find out where these partitions end now, and forget all others. Not answered.</summary>
+/// <summary>Command to <see cref="RemoteEndsActor"/>: refresh these partitions' end offsets and drop all others. It has no reply.</summary>
 internal sealed record FindEnds(IReadOnlyDictionary<(Guid TopicId, int Partition), TopicPartition> Partitions);
 
-/// <summary>Asks the nodes that lead them where partitions end, a few at a time, by way of this node's door.</summary>
+/// <summary>Queries partition leaders for end offsets through this node's gateway, a few at a time.</summary>
 internal sealed class RemoteEndsActor : ReceiveActor, IWithTimers
 {
-    /// <summary>A part of what a door takes (broker.door.requests-max).</summary>
+    /// <summary>A fraction of the gateway's request limit (broker.door.requests-max).</summary>
     private const int AskedMax = 50;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -39,7 +39,7 @@ internal sealed class RemoteEndsActor : ReceiveActor, IWithTimers
     {
         if (_asked.Count > 0)
         {
-            return;    // the last ones are being asked still
+            return;    // the previous round is still running
         }
 
         _ends.Keep(command.Partitions.Keys.ToHashSet());

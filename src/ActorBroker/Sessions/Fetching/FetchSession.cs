@@ -3,13 +3,13 @@ using ActorBroker.Limits;
 
 namespace ActorBroker.Sessions.Fetching;
 
-/// <summary>What one consumer reads, so that its fetches need only say what has changed (KIP-227).</summary>
-/// <remarks>Whoever has it from <see cref="FetchSessions.Open"/> is its only user until <see cref="Leave"/>; times are readings of the node's clock.</remarks>
-/// <param name="usesTopicIds">Whether the consumer calls topics by their ids.</param>
+/// <summary>One consumer's fetch state, so that its requests list only changes (KIP-227).</summary>
+/// <remarks>The caller of <see cref="FetchSessions.Open"/> has exclusive use until <see cref="Leave"/>. Times are from the node's clock.</remarks>
+/// <param name="usesTopicIds">Whether the consumer identifies topics by ID.</param>
 /// <param name="size">Counts its partitions.</param>
 internal sealed class FetchSession(int id, bool usesTopicIds, TimeSpan createdAt, LimitShare size)
 {
-    /// <summary>Of the fetch after the one that made the session, and again after the largest number.</summary>
+    /// <summary>The epoch of the first incremental fetch, and the one after wraparound.</summary>
     private const int FirstEpoch = 1;
 
     private readonly Dictionary<FetchKey, FetchedPartition> _byKey = [];
@@ -25,13 +25,13 @@ internal sealed class FetchSession(int id, bool usesTopicIds, TimeSpan createdAt
 
     public required string User { get; init; }
 
-    /// <summary>That the consumer's next fetch must have.</summary>
+    /// <summary>The epoch that the next fetch must have.</summary>
     public int Epoch { get; private set; } = FirstEpoch;
 
     /// <summary>In the order in which they are read.</summary>
     public List<FetchedPartition> Partitions { get; } = [];
 
-    /// <summary>May be read by anybody, as <see cref="UsedAt"/>.</summary>
+    /// <summary>Readable from any thread, like <see cref="UsedAt"/>.</summary>
     public int PartitionCount => Volatile.Read(ref _partitionCount);
 
     public TimeSpan UsedAt => new(Interlocked.Read(ref _usedAt));
@@ -39,14 +39,14 @@ internal sealed class FetchSession(int id, bool usesTopicIds, TimeSpan createdAt
     /// <summary>False: another request uses it.</summary>
     public bool TryEnter() => Interlocked.Exchange(ref _isInUse, 1) == 0;
 
-    /// <summary>The fetch is answered, or nobody wants an answer any more.</summary>
+    /// <summary>Releases the session after its fetch has completed or was abandoned.</summary>
     public void Leave(TimeSpan now)
     {
         Interlocked.Exchange(ref _usedAt, now.Ticks);
         Volatile.Write(ref _isInUse, 0);
     }
 
-    /// <summary>Takes what the consumer reads from now on, and no longer.</summary>
+    /// <summary>Adds, updates and removes partitions as the request says.</summary>
     public void Update(FetchRequest request)
     {
         foreach (var partition in FetchedPartition.AllOf(request))
@@ -66,10 +66,10 @@ internal sealed class FetchSession(int id, bool usesTopicIds, TimeSpan createdAt
         Count();
     }
 
-    /// <summary>The session's next fetch is another one.</summary>
+    /// <summary>Increments the epoch.</summary>
     public void Advance() => Epoch = Epoch == int.MaxValue ? FirstEpoch : Epoch + 1;
 
-    /// <summary>Partitions that had records come last from now on: what fills one answer must not keep the others from the next.</summary>
+    /// <summary>Moves partitions that returned records to the end, so that they cannot starve the others.</summary>
     public void Rotate()
     {
         var last = Partitions.FindAll(static partition => partition.HadRecords);
@@ -80,7 +80,7 @@ internal sealed class FetchSession(int id, bool usesTopicIds, TimeSpan createdAt
         }
     }
 
-    /// <summary>Nobody will find it any more.</summary>
+    /// <summary>Releases the partition count of a removed session.</summary>
     public void Close() => size.Close();
 
     private void Forget(List<FetchRequest.ForgottenTopic> forgotten)

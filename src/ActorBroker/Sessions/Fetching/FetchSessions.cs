@@ -6,22 +6,21 @@ using ActorBroker.Limits;
 namespace ActorBroker.Sessions.Fetching;
 
 /// <summary>The fetch sessions of a node. They belong to no connection.</summary>
-/// <remarks>Any thread. Where there is no room, a consumer gets full answers, which the protocol allows; one that reads more partitions takes the place
-/// of one that reads fewer, as in Kafka.</remarks>
+/// <remarks>Thread-safe. When the cache is full, consumers get full responses, as the protocol allows. As in Kafka, a session with more partitions can evict a smaller one.</remarks>
 /// <param name="max">Sessions.</param>
-/// <param name="newId">Gives ids that no earlier life of the node has given: a consumer may come with one of then.</param>
+/// <param name="newId">Returns IDs that are unique across restarts, because a consumer may still send an old one.</param>
 internal sealed class FetchSessions(int max, Func<Guid> newId)
 {
-    /// <summary>Of the fetch that begins a session.</summary>
+    /// <summary>The epoch of the fetch that creates a session.</summary>
     public const int InitialEpoch = 0;
 
-    /// <summary>Of all sessions together; some 150 bytes each.</summary>
+    /// <summary>The total over all sessions, at about 150 bytes each.</summary>
     private const int PartitionsMax = 200_000;
 
     private const int NoSession = 0;
     private const int FinalEpoch = -1;
 
-    /// <summary>A session that was not used for so long may go; one that is younger stays.</summary>
+    /// <summary>A session can be evicted after being idle this long. A younger session is never evicted.</summary>
     private static readonly TimeSpan KeptFor = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentDictionary<int, FetchSession> _all = new();
@@ -30,9 +29,9 @@ internal sealed class FetchSessions(int max, Func<Guid> newId)
 
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>Finds or makes the session of a fetch, and takes what the fetch says.</summary>
+    /// <summary>Finds or creates a fetch's session, and applies the request to it.</summary>
     /// <param name="now">The node's clock.</param>
-    /// <param name="user">Who asks: a session belongs to one.</param>
+    /// <param name="user">The requesting user. A session belongs to one user.</param>
     /// <param name="session">For this fetch alone, until <see cref="FetchSession.Leave"/>; null: it has none.</param>
     public ErrorCode Open(FetchRequest request, bool usesTopicIds, TimeSpan now, string user, out FetchSession? session)
     {
@@ -55,7 +54,7 @@ internal sealed class FetchSessions(int max, Func<Guid> newId)
 
         if (!known.TryEnter())
         {
-            return ErrorCode.InvalidFetchSessionEpoch;    // of one that the consumer has given up, or not waited for
+            return ErrorCode.InvalidFetchSessionEpoch;    // still in use by a fetch that the consumer abandoned or did not wait for
         }
 
         var error = known.Epoch != request.SessionEpoch ? ErrorCode.InvalidFetchSessionEpoch
@@ -78,7 +77,7 @@ internal sealed class FetchSessions(int max, Func<Guid> newId)
         return ErrorCode.None;
     }
 
-    /// <summary>What the answer calls the session: nothing when it is gone.</summary>
+    /// <summary>The session ID for the response: 0 if the session was removed.</summary>
     public int IdOf(FetchSession session) => _all.ContainsKey(session.Id) ? session.Id : NoSession;
 
     private FetchSession? Create(FetchRequest request, bool usesTopicIds, TimeSpan now, string user)
@@ -117,7 +116,7 @@ internal sealed class FetchSessions(int max, Func<Guid> newId)
         return true;
     }
 
-    /// <summary>One that nobody has used for long; else the smallest, if it has been there for long.</summary>
+    /// <summary>Prefers an idle session, then the smallest old one that is smaller than the new session.</summary>
     private FetchSession? FindEvictable(int size, TimeSpan now)
     {
         FetchSession? smallest = null;

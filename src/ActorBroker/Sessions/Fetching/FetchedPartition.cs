@@ -2,10 +2,10 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Fetching;
 
-/// <summary>A partition as a consumer calls it: by its topic's name, or from Fetch version 13 on by its topic's id.</summary>
+/// <summary>Identifies a fetched partition: by topic name, or by topic ID from Fetch version 13.</summary>
 internal readonly record struct FetchKey(string Topic, Guid TopicId, int Partition);
 
-/// <summary>A partition that a consumer reads: where it is, and what it has been told.</summary>
+/// <summary>A fetched partition: the consumer's position and the offsets last sent to it.</summary>
 internal sealed class FetchedPartition(FetchKey key, FetchRequest.FetchPartition wanted)
 {
     private long _highWatermark = -1;
@@ -14,10 +14,10 @@ internal sealed class FetchedPartition(FetchKey key, FetchRequest.FetchPartition
 
     public FetchKey Key => key;
 
-    /// <summary>What the consumer said last.</summary>
+    /// <summary>The consumer's latest fetch parameters.</summary>
     public FetchRequest.FetchPartition Wanted { get; set; } = wanted;
 
-    /// <summary>Its last answer had records, so that others come before it next time.</summary>
+    /// <summary>The last response had records, so other partitions go first next time.</summary>
     public bool HadRecords { get; private set; }
 
     public static List<FetchedPartition> AllOf(FetchRequest request)
@@ -34,14 +34,14 @@ internal sealed class FetchedPartition(FetchKey key, FetchRequest.FetchPartition
         return all;
     }
 
-    /// <summary>Notes what the answer says.</summary>
-    /// <returns>Whether the consumer does not know it yet.</returns>
+    /// <summary>Records the state in a response.</summary>
+    /// <returns>Whether the partition must be included in an incremental response.</returns>
     public bool Learn(FetchResponse.PartitionData answer)
     {
         HadRecords = answer.Records is { Length: > 0 };
         var isNews = HadRecords || answer.ErrorCode != 0 || answer.PreferredReadReplica >= 0
             || answer.HighWatermark != _highWatermark || answer.LogStartOffset != _logStart || answer.LastStableOffset != _lastStable;
-        _highWatermark = answer.ErrorCode == 0 ? answer.HighWatermark : -1;    // so that it is told when the error is gone
+        _highWatermark = answer.ErrorCode == 0 ? answer.HighWatermark : -1;    // forces an update once the error clears
         (_logStart, _lastStable) = (answer.LogStartOffset, answer.LastStableOffset);
         return isNews;
     }

@@ -2,8 +2,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Fetching;
 
-/// <summary>When the consumer of one connection was sent to a follower, partition by partition. Whoever is back within a minute did not get there, or was
-/// refused, and is served by the leader for the rest of it: clients ask for a nearer replica again after five.</summary>
+/// <summary>Tracks when a connection's consumer was redirected to a follower, per partition. A consumer that returns within a minute could not use the follower, so the leader serves it for the rest of that minute. Clients normally return after five.</summary>
 /// <remarks>Owner: the session's actor.</remarks>
 internal sealed class Referrals
 {

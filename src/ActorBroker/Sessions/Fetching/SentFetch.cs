@@ -14,23 +14,23 @@ internal enum FetchState
     Short,
 }
 
-/// <summary>A fetch that a partition has, and what it has said about it.</summary>
+/// <summary>A fetch sent to a partition, with the partition's latest status.</summary>
 /// <remarks>Owner: the session's actor.</remarks>
 internal sealed class SentFetch(TopicPartition name, PartitionRoute route, Fetch message)
 {
-    /// <summary>Of no request.</summary>
+    /// <summary>Marks a fetch that no request uses.</summary>
     public const int Unused = -1;
 
     public TopicPartition Name => name;
 
     public RequestId Id => message.Id;
 
-    /// <summary>Number of the part that waits for it, in the request under way.</summary>
+    /// <summary>The index of the current request's part that waits for this fetch.</summary>
     public int Part { get; set; } = Unused;
 
     public FetchState State { get; private set; }
 
-    /// <summary>Bytes that the partition said it has; some that have more say 1.</summary>
+    /// <summary>The bytes available, as the partition reported them. It may report 1 for any larger amount.</summary>
     public long Available { get; private set; }
 
     public Offset HighWatermark { get; private set; } = Offset.None;
@@ -39,7 +39,7 @@ internal sealed class SentFetch(TopicPartition name, PartitionRoute route, Fetch
 
     public Offset LastStable { get; private set; } = Offset.None;
 
-    /// <summary>Whether such a fetch would get the same answers.</summary>
+    /// <summary>Whether the given fetch is equivalent to this one.</summary>
     public bool IsAs(PartitionRoute now, Fetch fetch) =>
         route.IsSameTerm(now) && message.From == fetch.From && message.BytesMax == fetch.BytesMax && message.BytesMin == fetch.BytesMin
         && message.CurrentEpoch == fetch.CurrentEpoch && message.IsCommittedOnly == fetch.IsCommittedOnly

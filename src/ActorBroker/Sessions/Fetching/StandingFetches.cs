@@ -5,14 +5,12 @@ using Akka.Actor;
 
 namespace ActorBroker.Sessions.Fetching;
 
-/// <summary>The fetches of one connection that stay parked in their partitions from one request to the next. A partition has news or says nothing, so that
-/// a consumer of many idle ones costs no messages.</summary>
-/// <remarks>Owner: the session's actor. They serve one request at a time, and only requests for many partitions: of few, each answers sooner when it
-/// need not tell first.</remarks>
-/// <param name="limit">What all connections leave in partitions.</param>
+/// <summary>A connection's fetches that stay parked in their partitions between requests. A partition replies only on a change, so idle partitions cost no messages.</summary>
+/// <remarks>Owner: the session's actor. Serves one request at a time, and only requests for many partitions: with few, a direct fetch saves a round trip.</remarks>
+/// <param name="limit">Limits the parked fetches of all connections.</param>
 internal sealed class StandingFetches(IActorRef session, SharedLimit limit)
 {
-    /// <summary>The ids of these fetches say that they are of no request.</summary>
+    /// <summary>The call number that marks a fetch as belonging to no request.</summary>
     private const long Call = -1;
     private const long Nobody = -1;
 
@@ -24,13 +22,13 @@ internal sealed class StandingFetches(IActorRef session, SharedLimit limit)
 
     public static bool IsOne(RequestId id) => id.Call == Call;
 
-    /// <summary>Partitions that the consumer was told to read elsewhere.</summary>
+    /// <summary>The partitions for which the consumer was redirected to a follower.</summary>
     public Referrals Referrals { get; } = new();
 
-    /// <summary>There are some, and no request uses them.</summary>
+    /// <summary>Fetches are parked, but no request uses them.</summary>
     public bool IsIdle => _user == Nobody && _byName.Count > 0;
 
-    /// <summary>Number of the request that waits for the answer to an inner request.</summary>
+    /// <summary>The number of the request that waits for this reply.</summary>
     public long CallOf(RequestId id) => IsOne(id) ? _user : id.Call;
 
     /// <summary>False while they serve another request.</summary>
@@ -45,8 +43,8 @@ internal sealed class StandingFetches(IActorRef session, SharedLimit limit)
         return true;
     }
 
-    /// <summary>The fetch that its partition has already, or a new one.</summary>
-    /// <param name="fetch">Its id is not looked at.</param>
+    /// <summary>Reuses the partition's parked fetch, or sends a new one.</summary>
+    /// <param name="fetch">Its ID is ignored.</param>
     /// <returns>Null: another part of the request has it.</returns>
     public SentFetch? Ask(TopicPartition name, PartitionRoute route, Fetch fetch, int part)
     {
@@ -76,7 +74,7 @@ internal sealed class StandingFetches(IActorRef session, SharedLimit limit)
 
     public SentFetch? Find(RequestId id) => _byNumber.GetValueOrDefault(id.Part);
 
-    /// <summary>The partition has answered it, and has it no longer.</summary>
+    /// <summary>Forgets a fetch that the partition has completed.</summary>
     public void Remove(SentFetch sent)
     {
         _byName.Remove(sent.Name);
@@ -90,19 +88,19 @@ internal sealed class StandingFetches(IActorRef session, SharedLimit limit)
         sent.Abandon(session);
     }
 
-    /// <summary>Takes back what no request asks for now: the consumer reads something else, or has stopped.</summary>
+    /// <summary>Cancels the fetches that the current request does not use.</summary>
     public void AbandonUnused()
     {
         foreach (var (_, sent) in _byNumber)
         {
             if (sent.Part == SentFetch.Unused)
             {
-                Abandon(sent);    // a dictionary may lose entries while it is looked through
+                Abandon(sent);    // Dictionary allows removal during enumeration
             }
         }
     }
 
-    /// <summary>The request is answered. What waits goes on waiting, as long as there is room for it.</summary>
+    /// <summary>Ends the current request. Parked fetches stay parked while the limit allows.</summary>
     public void Leave()
     {
         _user = Nobody;
@@ -116,7 +114,7 @@ internal sealed class StandingFetches(IActorRef session, SharedLimit limit)
         }
     }
 
-    /// <summary>A partition has news while no request waits for it.</summary>
+    /// <summary>Handles a partition's reply when no request is waiting.</summary>
     public void OnReply(IReply reply)
     {
         if (IsOne(reply.Id) && Find(reply.Id) is { } sent)
@@ -127,12 +125,12 @@ internal sealed class StandingFetches(IActorRef session, SharedLimit limit)
             }
             else
             {
-                Remove(sent);    // what became of it, the next request is told
+                Remove(sent);    // the next request fetches it again
             }
         }
     }
 
-    /// <summary>Takes back all.</summary>
+    /// <summary>Cancels all fetches.</summary>
     public void Close()
     {
         foreach (var (_, sent) in _byNumber)

@@ -4,9 +4,9 @@ using ActorBroker.Security.Access;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Finds rules as Kafka's tools ask for them (KIP-290).</summary>
-/// <param name="Resource">1: each kind.</param>
-/// <param name="Name">Null: each.</param>
+/// <summary>An ACL filter of DescribeAcls or DeleteAcls (KIP-290).</summary>
+/// <param name="Resource">1 matches any type.</param>
+/// <param name="Name">Null matches any name.</param>
 /// <param name="Pattern">See the constants.</param>
 internal sealed record AclFilter(sbyte Resource, string? Name, sbyte Pattern, string? Principal, string? Host, sbyte Operation, sbyte Permission)
 {
@@ -15,10 +15,10 @@ internal sealed record AclFilter(sbyte Resource, string? Name, sbyte Pattern, st
     public const sbyte Forbidden = 2;
     public const sbyte Allowed = 3;
 
-    /// <summary>Whatever it is, where something could stand.</summary>
+    /// <summary>The protocol's wildcard value.</summary>
     private const sbyte Any = 1;
 
-    /// <summary>All rules that speak of a resource of the name, also those with a prefix and those for everything.</summary>
+    /// <summary>Matches every ACL that applies to the name, including prefixed and wildcard ACLs.</summary>
     private const sbyte Match = 2;
 
     public static AclFilter Of(DescribeAclsRequest body) => new(
@@ -31,7 +31,7 @@ internal sealed record AclFilter(sbyte Resource, string? Name, sbyte Pattern, st
 
     public static sbyte PermissionOf(AccessRule rule) => rule.IsAllowed ? Allowed : Forbidden;
 
-    /// <summary>What is wrong with it, for people; null: nothing.</summary>
+    /// <summary>Returns why the filter is invalid, or null.</summary>
     public string? FindProblem() =>
         Resource is < Any or > AclValidation.ResourceMax || Operation is < Any or > AclValidation.OperationMax
         || Permission is < Any or > Allowed || Pattern is < Any or > Prefixed

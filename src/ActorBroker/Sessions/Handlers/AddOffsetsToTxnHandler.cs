@@ -7,7 +7,7 @@ using ActorBroker.Transactions;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A producer is about to commit a group's positions in its transaction: the partition that keeps the group becomes part of it.</summary>
+/// <summary>Adds a group's partition of the offsets topic to a transaction, before the producer commits offsets in it.</summary>
 internal sealed class AddOffsetsToTxnHandler() : RequestHandler<AddOffsetsToTxnRequest>(ApiKey.AddOffsetsToTxn)
 {
     private const short FirstVersionWithFenced = 2;
@@ -16,7 +16,7 @@ internal sealed class AddOffsetsToTxnHandler() : RequestHandler<AddOffsetsToTxnR
     {
         if (request.Node.Metadata.Current.Topic(TopicNames.ConsumerOffsets) is not { } topic)
         {
-            request.Reply(Answer(ErrorCode.CoordinatorNotAvailable));    // it is made when somebody looks for the group's coordinator
+            request.Reply(Answer(ErrorCode.CoordinatorNotAvailable));    // FindCoordinator creates the topic
             return;
         }
 

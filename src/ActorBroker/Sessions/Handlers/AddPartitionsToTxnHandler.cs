@@ -6,7 +6,7 @@ using ActorBroker.Transactions;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A producer says which partitions it is about to write to in its transaction. Versions from 4 on are for brokers, which have a way of their own here.</summary>
+/// <summary>Adds partitions to a producer's transaction. Versions 4 and later are for brokers, which use peer RPCs here instead.</summary>
 internal sealed class AddPartitionsToTxnHandler() : RequestHandler<AddPartitionsToTxnRequest>(ApiKey.AddPartitionsToTxn)
 {
     private const short FirstVersionWithFenced = 2;

@@ -6,7 +6,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Changes what clients may do (KIP-546). The controller makes the changes, each entity by itself.</summary>
+/// <summary>Changes client quotas (KIP-546). The controller applies each entity separately.</summary>
 internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuotasRequest>(ApiKey.AlterClientQuotas)
 {
     protected override void Handle(PendingRequest request, AlterClientQuotasRequest body) => new Call(request).Start(body);

@@ -6,7 +6,7 @@ using PartitionAnswer = ActorBroker.Kafka.Messages.AlterPartitionReassignmentsRe
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Moves partitions to other nodes, or ends their moves (KIP-455). Answers when that is decided, not when it is done.</summary>
+/// <summary>Starts or cancels partition reassignments (KIP-455). Responds once they are accepted, not when they complete.</summary>
 internal sealed class AlterPartitionReassignmentsHandler()
     : RequestHandler<AlterPartitionReassignmentsRequest>(ApiKey.AlterPartitionReassignments)
 {
@@ -84,7 +84,7 @@ internal sealed class AlterPartitionReassignmentsHandler()
         {
             _response.ErrorCode = (short)error;
             _response.ErrorMessage = message;
-            _asked.ForEach(answer => Refuse(answer, error, message, isMistake: false));    // the call has told of a mistake
+            _asked.ForEach(answer => Refuse(answer, error, message, isMistake: false));    // GatherCall has already logged it
         }
 
         private void Refuse(PartitionAnswer answer, ErrorCode error, string message, bool isMistake)

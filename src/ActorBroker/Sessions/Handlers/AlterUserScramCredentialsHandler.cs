@@ -6,7 +6,7 @@ using ActorBroker.Security.Login;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Gives users passwords, and takes them away (KIP-554). Each user is changed as a whole, or not at all. Clients send no password, but what was made of it.</summary>
+/// <summary>Sets and deletes SCRAM credentials (KIP-554), atomically per user. Clients send salted passwords, never plain ones.</summary>
 internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterUserScramCredentialsRequest>(ApiKey.AlterUserScramCredentials)
 {
     protected override void Handle(PendingRequest request, AlterUserScramCredentialsRequest body) => new Call(request).Start(body);
@@ -46,7 +46,7 @@ internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterU
             AnswerWhenAllReplied();
         }
 
-        /// <summary>What is wrong with it says who decides.</summary>
+        /// <summary>Does not validate the credential; the controller does.</summary>
         private static ScramCredential CredentialOf(AlterUserScramCredentialsRequest.ScramCredentialUpsertion wanted) =>
             wanted.Verifier is { } verifier ? Imported(verifier, (ScramMechanism)wanted.Mechanism)
             : ScramCredential.FromSalted(wanted.Mechanism == (sbyte)ScramMechanism.Sha512 ? ScramMechanism.Sha512 : ScramMechanism.Sha256, wanted.SaltedPassword.ToArray(), wanted.Salt.ToArray(), wanted.Iterations);

@@ -3,7 +3,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells what is served (KIP-35, KIP-511).</summary>
+/// <summary>Lists the supported APIs and versions (KIP-35, KIP-511).</summary>
 internal sealed class ApiVersionsHandler(Func<RequestTable> table) : RequestHandler<ApiVersionsRequest>(ApiKey.ApiVersions)
 {
     private const short FirstVersionWithOldFeatures = 4;

@@ -14,11 +14,11 @@ internal static class ConfigRequests
     public const sbyte NodeLogResource = 8;
     public const sbyte ClientMetricsResource = 16;
 
-    /// <summary>Resources that stand in a request more than once: which of them is meant last, nobody knows.</summary>
+    /// <summary>The resources that appear more than once, which makes a request ambiguous.</summary>
     public static HashSet<(sbyte Type, string Name)> Repeated(IEnumerable<(sbyte Type, string Name)> resources) =>
         resources.GroupBy(resource => resource).Where(group => group.Count() > 1).Select(group => group.Key).ToHashSet();
 
-    /// <summary>What is wrong with the form of one resource; null when nothing is.</summary>
+    /// <summary>Returns the error of a malformed resource, or null.</summary>
     /// <param name="configs">Each with whether its value is missing.</param>
     public static (ErrorCode Error, string Message)? Wrong(bool isRepeated, IReadOnlyCollection<(string Name, bool LacksValue)> configs)
     {

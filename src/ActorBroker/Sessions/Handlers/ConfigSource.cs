@@ -1,6 +1,6 @@
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Where a setting's value comes from, as numbered by the protocol's DescribeConfigs answer. The first that has one counts.</summary>
+/// <summary>The source of a config value, numbered as in DescribeConfigs. Earlier sources take precedence.</summary>
 internal enum ConfigSource : sbyte
 {
     Topic = 1,

@@ -6,7 +6,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells tools about groups of the new protocol.</summary>
+/// <summary>Describes groups that use the consumer protocol (KIP-848).</summary>
 internal sealed class ConsumerGroupDescribeHandler() : RequestHandler<ConsumerGroupDescribeRequest>(ApiKey.ConsumerGroupDescribe)
 {
     private const sbyte ClassicMemberType = 0;
@@ -72,7 +72,7 @@ internal sealed class ConsumerGroupDescribeHandler() : RequestHandler<ConsumerGr
 
         protected override void TimedOut(int part) => _response.Groups[part].ErrorCode = (short)ErrorCode.CoordinatorNotAvailable;
 
-        /// <summary>Topics that are gone by now have no name.</summary>
+        /// <summary>Deleted topics have an empty name.</summary>
         private ConsumerGroupDescribeResponse.AssignmentData Told(PartitionSet partitions) => new()
         {
             TopicPartitions =

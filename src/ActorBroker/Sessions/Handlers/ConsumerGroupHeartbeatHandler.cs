@@ -5,7 +5,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A member of a group of the new protocol says that it is alive, what it reads and has, and hears what it is to have (KIP-848).</summary>
+/// <summary>A consumer-protocol heartbeat: the member reports its subscription and owned partitions, and receives its assignment (KIP-848).</summary>
 internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerGroupHeartbeatRequest>(ApiKey.ConsumerGroupHeartbeat)
 {
     private const short FirstVersionWithOwnMemberId = 1;
@@ -65,7 +65,7 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
     /// <summary>librdkafka always sends a software name, but each of its many bindings sends its own.</summary>
     private static bool MayBeLibrdkafka(string software) => software is not ("" or "actorbroker" or "apache-kafka-java");
 
-    /// <returns>What is missing or too much, for people; null: nothing.</returns>
+    /// <returns>Why the request is invalid, or null.</returns>
     private static string? Mistake(ConsumerGroupHeartbeatRequest body, short version) =>
         body.GroupId.Length == 0 ? "the group id is empty"
         : body.InstanceId?.Length == 0 ? "the instance id is empty"

@@ -3,7 +3,7 @@ using ActorBroker.Kafka;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A request whose parts are commands to the controller, and whose answer says only which were refused.</summary>
+/// <summary>A request whose parts are controller commands, and whose response reports only their errors.</summary>
 internal abstract class ControllerCall(PendingRequest request) : GatherCall(request)
 {
     public const string NoAnswer = "the metadata log's leader did not answer in time";

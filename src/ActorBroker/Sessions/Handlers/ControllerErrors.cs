@@ -3,7 +3,7 @@ using ActorBroker.Kafka;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>The controller's refusals as the protocol says them. No default arm: a new one breaks the build here.</summary>
+/// <summary>Maps controller errors to protocol errors. The switch has no default arm, so an unmapped error fails the build.</summary>
 internal static class ControllerErrors
 {
     public static ErrorCode ToErrorCode(this ControllerError error) => error switch
@@ -33,7 +33,7 @@ internal static class ControllerErrors
         ControllerError.InvalidRule => ErrorCode.InvalidRequest,
     };
 
-    /// <summary>True for what the client asked wrongly, false for what it finds out by asking (there is such a topic) and for what passes.</summary>
+    /// <summary>True for invalid requests; false for transient errors and for expected outcomes, such as an existing topic.</summary>
     public static bool IsMistake(this ControllerError error) => error
         is ControllerError.InvalidTopicName
             or ControllerError.InvalidPartitions

@@ -7,7 +7,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Creates topics; each one succeeds or fails for itself.</summary>
+/// <summary>Creates topics. Each succeeds or fails independently.</summary>
 internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest>(ApiKey.CreateTopics)
 {
     protected override void Handle(PendingRequest request, CreateTopicsRequest body) => new Call(request).Start(body);

@@ -6,14 +6,14 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells clients that came to the wrong node where their partitions are led, so that they need not ask for metadata first (KIP-951).</summary>
+/// <summary>Adds the current leader to NOT_LEADER_OR_FOLLOWER errors, which saves clients a metadata request (KIP-951).</summary>
 internal static class CurrentLeaders
 {
     private const short FirstProduceVersion = 10;
     private const short FirstFetchVersion = 12;
     private const short FirstFetchVersionWithEndpoints = 16;
 
-    /// <summary>Who serves a partition; <see cref="NodeId.None"/>: nobody who is online.</summary>
+    /// <summary>A partition's leader, or <see cref="NodeId.None"/> if none is online.</summary>
     public static (NodeId Leader, LeaderEpoch Epoch) Of(NodeServices node, ClusterImage image, TopicImage topic, PartitionImage partition) =>
         node.Partitions.LeaderOf(image, topic, partition, node.Node);
 
@@ -78,7 +78,7 @@ internal static class CurrentLeaders
 
     private static bool IsElsewhere(short error) => (ErrorCode)error == ErrorCode.NotLeaderOrFollower;
 
-    /// <summary>Null: nobody who can be reached leads it, or this node is about to.</summary>
+    /// <summary>Returns null if no leader is online, or if this node is about to lead.</summary>
     public static (NodeImage Node, LeaderEpoch Epoch)? Find(NodeServices node, TopicPartition name)
     {
         var image = node.Metadata.Current;

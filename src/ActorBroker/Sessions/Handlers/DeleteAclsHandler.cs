@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Removes the rules that fit filters, and tells which they were.</summary>
+/// <summary>Deletes the ACLs that match the filters, and returns them.</summary>
 internal sealed class DeleteAclsHandler() : RequestHandler<DeleteAclsRequest>(ApiKey.DeleteAcls)
 {
     protected override void Handle(PendingRequest request, DeleteAclsRequest body) => new Call(request).Start(body);

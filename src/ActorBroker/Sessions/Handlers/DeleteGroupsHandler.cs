@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Forgets groups without members, with their positions.</summary>
+/// <summary>Deletes empty groups and their committed offsets.</summary>
 internal sealed class DeleteGroupsHandler() : RequestHandler<DeleteGroupsRequest>(ApiKey.DeleteGroups)
 {
     protected override void Handle(PendingRequest request, DeleteGroupsRequest body) => new Call(request).Start(body);

@@ -7,7 +7,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Forgets the oldest records of partitions, up to an offset (KIP-107).</summary>
+/// <summary>Deletes the records before an offset (KIP-107).</summary>
 internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsRequest>(ApiKey.DeleteRecords)
 {
     protected override void Handle(PendingRequest request, DeleteRecordsRequest body) => new Call(request).Start(body);

@@ -3,7 +3,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Lists the rules that fit a filter.</summary>
+/// <summary>Lists the ACLs that match a filter.</summary>
 internal sealed class DescribeAclsHandler() : RequestHandler<DescribeAclsRequest>(ApiKey.DescribeAcls)
 {
     protected override void Handle(PendingRequest request, DescribeAclsRequest body)

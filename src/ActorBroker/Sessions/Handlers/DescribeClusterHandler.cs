@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells the cluster's id and nodes (KIP-700); those that cannot be reached only to who asks for them (KIP-1073).</summary>
+/// <summary>Returns the cluster ID and nodes (KIP-700), including offline nodes on request (KIP-1073).</summary>
 internal sealed class DescribeClusterHandler() : RequestHandler<DescribeClusterRequest>(ApiKey.DescribeCluster)
 {
     private const sbyte BrokerEndpoints = 1;

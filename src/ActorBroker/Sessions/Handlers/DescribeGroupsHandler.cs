@@ -6,7 +6,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells tools about groups and their members.</summary>
+/// <summary>Describes groups and their members.</summary>
 internal sealed class DescribeGroupsHandler() : RequestHandler<DescribeGroupsRequest>(ApiKey.DescribeGroups)
 {
     private const short FirstVersionWithNotFound = 6;

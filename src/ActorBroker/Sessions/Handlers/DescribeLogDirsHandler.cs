@@ -7,8 +7,7 @@ using TopicAnswer = ActorBroker.Kafka.Messages.DescribeLogDirsResponse.DescribeL
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells how much this node has of each partition, and how much room its disk has (KIP-113, KIP-827). A partition that its disk fails is listed
-/// as a folder of its own, with the error.</summary>
+/// <summary>Reports the size of each local replica and the free disk space (KIP-113, KIP-827). A failed partition is listed as a separate log directory with an error.</summary>
 internal sealed class DescribeLogDirsHandler() : RequestHandler<DescribeLogDirsRequest>(ApiKey.DescribeLogDirs)
 {
     protected override void Handle(PendingRequest request, DescribeLogDirsRequest body) => new Call(request).Start(body);
@@ -66,13 +65,12 @@ internal sealed class DescribeLogDirsHandler() : RequestHandler<DescribeLogDirsR
                     _topics.Add(topic, answer = new TopicAnswer { Name = topic });
                 }
 
-                // Kafka means by lag how far a replica ends before what it knows to be committed: ours never does. Nothing moves between the folders of a node
-                // that has one.
+                // A replica never ends before its own high watermark, so its lag is 0. With one log directory there are no future replicas.
                 answer.Partitions.Add(new() { PartitionIndex = number, PartitionSize = log.Bytes, OffsetLag = 0, IsFutureKey = false });
             }
         }
 
-        /// <summary>What is not known is left out.</summary>
+        /// <summary>Parts that time out are omitted.</summary>
         protected override void TimedOut(int part)
         {
         }

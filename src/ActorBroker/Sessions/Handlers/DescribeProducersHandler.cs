@@ -5,7 +5,7 @@ using ActorBroker.Partitions;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells which producers partitions know, and whose transaction is open there (KIP-664).</summary>
+/// <summary>Lists each partition's active producers and their open transactions (KIP-664).</summary>
 internal sealed class DescribeProducersHandler() : RequestHandler<DescribeProducersRequest>(ApiKey.DescribeProducers)
 {
     protected override void Handle(PendingRequest request, DescribeProducersRequest body) => new Call(request).Start(body);
