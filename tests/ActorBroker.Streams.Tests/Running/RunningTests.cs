@@ -262,7 +262,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         await Eventually.TrueAsync(async () => (await node.ReadAsync(to)).Length == 10);
         await Outcome(node.Client.Admin.AddPartitionsAsync(from, 3));
         var grown = await Assert.ThrowsAsync<InvalidOperationException>(() => Outcome(running));
-        Assert.Contains($"{from}-2 has come to a topic that it reads", grown.Message, StringComparison.Ordinal);
+        Assert.Contains($"{from}-2 was added to a source topic", grown.Message, StringComparison.Ordinal);
     }
 
     [Fact]
