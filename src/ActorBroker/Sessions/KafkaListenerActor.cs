@@ -7,9 +7,8 @@ using Akka.Event;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>Accepts Kafka clients and other nodes: one <see cref="ClientSessionActor"/> each, up to the limit. Tells each when its clock is due.</summary>
-/// <remarks>Nodes are served from the beginning, since a node cannot start without the others; clients wait for <see cref="ServeClients"/>, but not for long.
-/// A session that fails is a bug or a broken connection: it is stopped, its client reconnects. The others go on.</remarks>
+/// <summary>Accepts client and peer connections up to the limit, starts a <see cref="ClientSessionActor"/> for each, and triggers their timeout checks.</summary>
+/// <remarks>Peers are served at once, because a node cannot start without them. Clients wait briefly for <see cref="ServeClients"/>. A session that fails is stopped, and its client reconnects.</remarks>
 internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromMilliseconds(100);
@@ -69,7 +68,7 @@ internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
             listener.Dispose();
         }
 
-        // Who was accepted, and not met any more, must not wait for an answer until the process is gone.
+        // Close connections that are accepted after the stop, or their clients would hang until the process exits.
         foreach (var accepting in _accepting.Values)
         {
             accepting.ContinueWith(static late => late.Result.Dispose(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
@@ -97,7 +96,7 @@ internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
         }
         else
         {
-            var (node, table, clock) = (_nodeByListener[listener.Name] with { IsStarting = !_servesClients }, _table, new SessionClock(_node.Settings));    // locals are cheap to read out of the expression
+            var (node, table, clock) = (_nodeByListener[listener.Name] with { IsStarting = !_servesClients }, _table, new SessionClock(_node.Settings));    // Props.Create reads locals without compiling the expression
             var props = Props.Create(() => new ClientSessionActor(connection, node, table, clock));
             var session = Context.ActorOf(props.WithDispatcher("broker.session-dispatcher"), $"client-{_accepted++}");
             Context.Watch(session);
@@ -153,7 +152,7 @@ internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
             return;
         }
 
-        // Usually too many open files: what is open goes on, new clients wait a moment.
+        // Usually the open-file limit. Existing connections continue, and accepting resumes after a pause.
         if (_node.Limits.NotAccepted.TryPass(out var held))
         {
             _log.Warning("A Kafka client could not be accepted: {0}{1}", failed.Cause.Message, LogGate.More(held));

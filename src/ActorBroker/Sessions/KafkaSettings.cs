@@ -3,7 +3,7 @@ using ActorBroker.Messages.Configuration;
 namespace ActorBroker.Sessions;
 
 /// <summary>broker.kafka.* – documented in reference.conf, where the defaults are.</summary>
-/// <param name="Listeners">The one without a name first.</param>
+/// <param name="Listeners">The unnamed default listener comes first.</param>
 public sealed record KafkaSettings(
     IReadOnlyList<ListenerSettings> Listeners,
     int ConnectionsMax,

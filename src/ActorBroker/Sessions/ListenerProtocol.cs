@@ -1,6 +1,6 @@
 namespace ActorBroker.Sessions;
 
-/// <summary>How clients speak at a listener: what they call security.protocol.</summary>
+/// <summary>A listener's security.protocol.</summary>
 public enum ListenerProtocol
 {
     Plaintext,
@@ -8,7 +8,7 @@ public enum ListenerProtocol
     /// <summary>TLS.</summary>
     Ssl,
 
-    /// <summary>They have to log in.</summary>
+    /// <summary>SASL authentication without TLS.</summary>
     SaslPlaintext,
     SaslSsl,
 }

@@ -5,26 +5,26 @@ using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>One address on which Kafka clients are listened to, and the one that they are told.</summary>
-/// <param name="Name">Clients that come through it are told the addresses of the same name of all nodes. Empty: the one that every node has.</param>
+/// <summary>A Kafka listener's bind address and advertised address.</summary>
+/// <param name="Name">Clients receive every node's address for the listener of this name. Empty for the default listener.</param>
 /// <param name="Port">0: any free one.</param>
-/// <param name="AdvertisedHost">Null: as listened on, or this machine's name when that is any address.</param>
-/// <param name="AdvertisedPort">0: as listened on.</param>
+/// <param name="AdvertisedHost">If null, the bind address, or the machine's name for a wildcard address.</param>
+/// <param name="AdvertisedPort">If 0, the bound port.</param>
 public sealed record ListenerSettings(string Name, string Host, int Port, string? AdvertisedHost, int AdvertisedPort)
 {
     private const string Automatic = "auto", Loopback = "127.0.0.1", AllAddresses = "0.0.0.0";
 
     public ListenerProtocol Protocol { get; init; }
 
-    /// <summary>Whether clients show one, where TLS is spoken.</summary>
+    /// <summary>Whether TLS clients must present a certificate.</summary>
     public ClientCertificates Certificates { get; init; }
 
-    /// <summary>By which clients can log in; empty: nobody has to.</summary>
+    /// <summary>The SASL mechanisms. If empty, SASL is off.</summary>
     public IReadOnlyList<string> Mechanisms { get; init; } = [];
 
     public bool IsTls => Protocol is ListenerProtocol.Ssl or ListenerProtocol.SaslSsl;
 
-    /// <summary>Whether a client can say who it is.</summary>
+    /// <summary>Whether clients can authenticate.</summary>
     public bool KnowsUsers => Mechanisms.Count > 0 || Certificates != ClientCertificates.None;
 
     /// <summary>For the log, if the node chose a bind address that the operator may not expect.</summary>

@@ -5,25 +5,24 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>What the messages of all kinds have in common, found by their properties: an answer repeats the lists of its request, and has its
-/// errors in the items.</summary>
-/// <remarks>Slow: for requests that are not carried out at all.</remarks>
+/// <summary>Builds error responses for any API by reflection. A response mirrors the lists of its request, with errors in the items.</summary>
+/// <remarks>Slow, so it is used only for rejected requests.</remarks>
 internal static class MessageShape
 {
     private const string Error = "ErrorCode";
     private const string Text = "ErrorMessage";
 
-    /// <summary>Letters of a name that an answer repeats: all versions have room for them.</summary>
+    /// <summary>Echoed names are truncated to a length that every version can encode.</summary>
     private const int NameMax = 10_000;
 
-    /// <summary>The answer that refuses all that a request asks for, with the error wherever its kind has a place for one.</summary>
+    /// <summary>Builds a response that has the error in every error field.</summary>
     public static IResponse Refuse(IRequest request, ErrorCode error, string message)
     {
         var response = Activator.CreateInstance(ResponseTo(request.GetType()))!;
         Fill(response, request, error, message);
         if (response is FetchResponse fetch)
         {
-            fetch.ErrorCode = (short)ErrorCode.None;    // that one is about the fetch session, and hides those of the partitions
+            fetch.ErrorCode = (short)ErrorCode.None;    // this field is for the fetch session, and would hide the partition errors
         }
         else if (response is MetadataResponse metadata)
         {
@@ -33,7 +32,7 @@ internal static class MessageShape
         return (IResponse)response;
     }
 
-    /// <summary>Adds to an answer what another one of the same kind has in its lists.</summary>
+    /// <summary>Appends the list items of another response of the same type.</summary>
     public static void Add(IResponse answer, IResponse other)
     {
         foreach (var property in answer.GetType().GetProperties().Where(property => ItemOf(property) is not null))
@@ -108,14 +107,14 @@ internal static class MessageShape
         }
     }
 
-    /// <summary>The list of the request that an answer's list repeats: of the same name, or the first that has something.</summary>
+    /// <summary>The request list that a response list mirrors: the one of the same name, or else the first non-empty one.</summary>
     private static IEnumerable<object> ListLike(PropertyInfo property, object asked)
     {
         var lists = Lists(asked).Where(list => list.Items.Count > 0).ToArray();
         return (lists.FirstOrDefault(list => list.Name == property.Name) ?? lists.FirstOrDefault())?.Items ?? [];
     }
 
-    /// <summary>What the request says under the same name; what an item is known by is the first of its type, whatever it is called.</summary>
+    /// <summary>The request's value of the same name. An item's identifier is its first value of that type, whatever its name.</summary>
     private static object? ValueLike(PropertyInfo property, object asked, bool isIdentity)
     {
         if (asked.GetType() == property.PropertyType)
@@ -132,12 +131,12 @@ internal static class MessageShape
     private static bool HasError(Type message) => message.GetProperties().Any(property =>
         IsError(property) || (ItemOf(property) is { IsClass: true } item && item != typeof(string) && HasError(item)));
 
-    /// <summary>Some say what it is about.</summary>
+    /// <summary>Some error fields have a prefix, such as PartitionErrorCode.</summary>
     private static bool IsError(PropertyInfo property) => property.Name.EndsWith(Error, StringComparison.Ordinal);
 
     private static bool IsOfTopics(PropertyInfo property) => property.Name.Contains("Topic", StringComparison.Ordinal);
 
-    /// <summary>Of a list's items; null: it is none.</summary>
+    /// <summary>The item type of a list property, or null for other properties.</summary>
     private static Type? ItemOf(PropertyInfo property) =>
         property.PropertyType is { IsGenericType: true } type && type.GetGenericTypeDefinition() == typeof(List<>) ? type.GetGenericArguments()[0] : null;
 

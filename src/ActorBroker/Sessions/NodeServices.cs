@@ -12,9 +12,9 @@ using Akka.Actor;
 namespace ActorBroker.Sessions;
 
 /// <summary>What sessions need of their node. Immutable, shared by all sessions.</summary>
-/// <param name="Host">Of the node's partitions: <see cref="PartitionHostActor"/>.</param>
-/// <param name="TopicDefaults">Settings of topics that say nothing themselves.</param>
-/// <param name="AutoCreate">Whether asking for a topic creates it.</param>
+/// <param name="Host">The node's <see cref="PartitionHostActor"/>.</param>
+/// <param name="TopicDefaults">The settings of topics without overrides.</param>
+/// <param name="AutoCreate">Whether unknown topics are created on first use.</param>
 /// <param name="Peers">Null: no other node is expected.</param>
 internal sealed record NodeServices(
     NodeId Node,
@@ -38,16 +38,16 @@ internal sealed record NodeServices(
 
     public ClientSecurity Security { get; init; } = ClientSecurity.Open;
 
-    /// <summary>That the client has come through; null: one where nobody has to log in.</summary>
+    /// <summary>The listener that the client connected to. Null means that SASL is not required.</summary>
     public ListenerSettings? Listener { get; init; }
 
-    /// <summary>The node has not started: other nodes are served, clients wait for <see cref="ServeClients"/>, but not for long.</summary>
+    /// <summary>While the node starts, peers are served and clients wait briefly for <see cref="ServeClients"/>.</summary>
     public bool IsStarting { get; init; }
 
-    /// <summary>What <see cref="TopicDefaults"/> are where nobody has set anything.</summary>
+    /// <summary>The values of <see cref="TopicDefaults"/> in reference.conf.</summary>
     public TopicSettings BuiltInDefaults { get; init; } = TopicDefaults;
 
-    /// <summary>Of topics that say nothing themselves.</summary>
+    /// <summary>The default for new topics.</summary>
     public DefaultReplicationFactor DefaultReplicas { get; init; }
 
     /// <inheritdoc cref="DefaultReplicas"/>
@@ -55,13 +55,13 @@ internal sealed record NodeServices(
 
     public FetchSessions FetchSessions { get; init; } = new(Settings.FetchSessionsMax, Guid.NewGuid);
 
-    /// <summary>Of the groups that this node coordinates.</summary>
+    /// <summary>The committed offsets of the groups that this node coordinates.</summary>
     public Groups.CommittedPositions Positions { get; init; } = new();
 
-    /// <summary>Null: nobody wants to know them.</summary>
+    /// <summary>Null if metrics are off.</summary>
     public RequestTimes? Times { get; init; }
 
-    /// <summary>Null: no history is kept.</summary>
+    /// <summary>Null if events are disabled.</summary>
     public EventTrail? Events { get; init; }
 
     public NodeLimits Limits { get; } = new(Settings, Storage.Clock);
@@ -78,13 +78,13 @@ internal sealed record PeerServices(PeerIdentity Identity, IActorRef Transport, 
 /// <summary>Command: clients are served from now on.</summary>
 internal sealed record ServeClients;
 
-/// <summary>A client's question has waited so long for the node to start that another node may be the better one to ask.</summary>
+/// <summary>Timer: a client has waited too long for the node to start, and should try another node.</summary>
 internal sealed record StartTakesLong
 {
-    /// <summary>A node starts in less. Clients that know this one alone are not disturbed then, of which kafkajs would give up.</summary>
+    /// <summary>Longer than a normal start, so that clients with only this node's address stay connected. kafkajs would give up otherwise.</summary>
     public static readonly TimeSpan After = TimeSpan.FromSeconds(3);
 }
 
-/// <summary>Command to a session: end the connection without a word, if it is this client's.</summary>
-/// <param name="ClientId">Null: whoever's it is.</param>
+/// <summary>Command to a session: close the connection silently if it belongs to this client.</summary>
+/// <param name="ClientId">Null matches any client.</param>
 internal sealed record CutConnection(string? ClientId);

@@ -1,12 +1,12 @@
 namespace ActorBroker.Sessions;
 
-/// <summary>Clients that have found the wrong port.</summary>
+/// <summary>Recognizes clients that use the wrong protocol for this port.</summary>
 internal static class OtherProtocol
 {
     private const int TlsHandshake = 0x1603;    // record type 22, major version 3 (RFC 8446, 5.1)
     private const int HttpGet = 0x47455420;
 
-    /// <summary>What a client speaks whose first four bytes are no length; null: nothing that is met often.</summary>
+    /// <summary>Explains first bytes that are TLS or HTTP instead of a frame length. Otherwise returns null.</summary>
     public static string? Explain(int firstBytes) =>
         firstBytes >> 16 == TlsHandshake ? "it speaks TLS, and this port does not: set security.protocol=PLAINTEXT"
         : firstBytes == HttpGet ? "it speaks HTTP; this port is for Kafka clients, /health is at broker.http.port"

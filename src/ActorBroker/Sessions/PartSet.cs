@@ -1,6 +1,6 @@
 namespace ActorBroker.Sessions;
 
-/// <summary>Numbers of a request's parts. Nearly all requests have a few: those cost no memory.</summary>
+/// <summary>A set of part numbers. The first 64 need no allocation.</summary>
 internal struct PartSet
 {
     private const int BitCount = 64;
@@ -36,7 +36,7 @@ internal struct PartSet
         return _bits != before;
     }
 
-    /// <summary>Takes all out, lowest first.</summary>
+    /// <summary>Removes and returns all parts in ascending order.</summary>
     public List<int> TakeAll()
     {
         var all = new List<int>(Count);

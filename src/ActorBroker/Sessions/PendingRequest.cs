@@ -12,7 +12,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>One request of a client, from its frame to its answer. Keeps the answer's place among the others of its connection.</summary>
+/// <summary>One client request from arrival to response. It holds the response's place in the connection's order.</summary>
 /// <remarks>Owner and only caller: the session's actor.</remarks>
 internal sealed class PendingRequest(ClientSessionActor session, RequestHeader header, long call, int frameBytes) : IDisposable
 {
@@ -28,7 +28,7 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
     /// <summary>Size of the request, counted against the connection's limit while it is under way.</summary>
     public int FrameBytes { get; } = frameBytes;
 
-    /// <summary>So many bytes may still be made of what came, see <see cref="HoldMore"/>.</summary>
+    /// <summary>How many more bytes may be allocated for this request; see <see cref="HoldMore"/>.</summary>
     public int RoomLeft => (int)Math.Max(0, Node.Settings.RequestBytesMax - _held);
 
     public NodeServices Node => session.Node;
@@ -46,35 +46,35 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
     /// <summary>The session, as sender of the inner requests.</summary>
     public IActorRef Session => session.Reference;
 
-    /// <summary>Of a connection that another node has opened; null on all others.</summary>
+    /// <summary>Set only on connections that another node has opened.</summary>
     public PeerGate? Gate
     {
         get => session.Gate;
         set => session.Gate = value;
     }
 
-    /// <summary>Who the client is, and what it may do.</summary>
+    /// <summary>The client's identity and permissions.</summary>
     public SessionLogin Login => session.Login;
 
-    /// <summary>Null: the client may ask for all that it asks for, and see all of the answer.</summary>
+    /// <summary>Null if neither the request nor the response needs filtering by ACLs.</summary>
     public RequestAccess? Access { get; set; }
 
-    /// <summary>It is a message of a login without a request around it, and so is its answer.</summary>
+    /// <summary>The request and its response are raw SASL tokens without headers.</summary>
     public bool IsToken { get; init; }
 
-    /// <summary>Of the connection.</summary>
+    /// <summary>The connection's producer sequences.</summary>
     public ProducerSequences Sequences => session.Sequences;
 
-    /// <summary>Of the client.</summary>
+    /// <summary>The client's quotas.</summary>
     public SessionQuotas Quotas => session.Quotas;
 
-    /// <summary>For what is read for the answer.</summary>
+    /// <summary>The connection's share of response memory.</summary>
     public LimitShare Replies => session.Replies;
 
-    /// <summary>What the connection's consumer has asked partitions for.</summary>
+    /// <summary>The fetches that the connection has parked in partitions.</summary>
     public StandingFetches Standing => session.Standing;
 
-    /// <summary>Who takes the replies of the inner requests; null when none is expected.</summary>
+    /// <summary>Receives the replies to inner requests; null if none is expected.</summary>
     public IReplyTarget? Target { get; private set; }
 
     /// <summary>Clock reading after which <see cref="IReplyTarget.OnTimeout"/> is called; <see cref="long.MaxValue"/>: never.</summary>
@@ -82,37 +82,37 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
 
     public bool IsDone { get; private set; }
 
-    /// <summary>The answer is kept back for so long once it is there; <see cref="Timeout.InfiniteTimeSpan"/>: for ever. For tests of clients.</summary>
+    /// <summary>Delays the completed response; <see cref="Timeout.InfiniteTimeSpan"/> withholds it. Used for fault injection and failed authentication.</summary>
     public TimeSpan AnswerDelay { get; set; }
 
     /// <summary>What the connection has counted for the answer so far.</summary>
     public long CountedBytes { get; set; }
 
-    /// <summary>The encoded answer; null while it is not there, and for a request without one.</summary>
+    /// <summary>The encoded response; null until it exists, and for a request that has none.</summary>
     public WireWriter? Answer { get; private set; }
 
     public long AnswerBytes => Answer?.Length ?? 0;
 
-    /// <summary>Bytes that the answer may come to have; counted against the connection's limit from the beginning.</summary>
+    /// <summary>The response's maximum size, charged to the connection's limit in advance.</summary>
     public long ReservedBytes { get; private set; }
 
-    /// <summary>The connection is another node's from now on, with limits of its own.</summary>
+    /// <summary>Marks the connection as a peer's, which has separate limits.</summary>
     public void ServeNode() => session.ServeNode();
 
     /// <summary>Whether records that another node sends can be kept until they are written.</summary>
     public bool HasRoomForRecords => session.HasRoomForRecords;
 
-    /// <summary>Says how large the answer may become. To be called before anything is asked for it.</summary>
+    /// <summary>Reserves the response's maximum size. Call it before sending any inner request.</summary>
     public void Reserve(long bytes)
     {
         Check.That(ReservedBytes == 0 && bytes >= 0);
         ReservedBytes = bytes;
     }
 
-    /// <summary>A batch of this request for somebody else. Only while the request is being handled first: later its bytes are gone.</summary>
+    /// <summary>Leases a batch of this request for another actor. Call it only during dispatch, because the buffer is then reused.</summary>
     public BatchLease Lease(ReadOnlyMemory<byte> batch) => session.Lease(batch);
 
-    /// <summary>Counts, until the answer is sent, what was made of the request and is not in its own bytes.</summary>
+    /// <summary>Charges memory that was allocated for this request until the response is sent.</summary>
     public void HoldMore(int bytes)
     {
         session.Replies.Take(bytes);
@@ -129,8 +129,8 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
         Deadline = session.DeadlineIn(timeout);
     }
 
-    /// <summary>The batches are part of the answer and are given back once it is sent.</summary>
-    /// <param name="bytesTaken">From <see cref="Replies"/>, for them; given back too.</param>
+    /// <summary>Takes ownership of batches in the response, and releases them after it is sent.</summary>
+    /// <param name="bytesTaken">Their charge against <see cref="Replies"/>, which is released too.</param>
     public void Own(BatchLease lease, int bytesTaken)
     {
         (_leases ??= []).Add(lease);
@@ -155,8 +155,7 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
         Finish();
     }
 
-    /// <summary>Tells a client that asked for an unknown version of ApiVersions which ones there are: in the form of version 0,
-    /// which every client can read (KIP-511).</summary>
+    /// <summary>Responds to an unsupported ApiVersions version in the format of version 0, which every client can read (KIP-511).</summary>
     public void ReplyUnsupportedApiVersions(RequestTable table)
     {
         Answer = new WireWriter();
@@ -171,27 +170,27 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
         Finish();
     }
 
-    /// <summary>Takes down what the client wanted, where that is wanted.</summary>
-    /// <param name="refusal">Null: it may.</param>
-    /// <param name="user">Null: who the client is.</param>
+    /// <summary>Writes an entry to the audit log, if auditing is on.</summary>
+    /// <param name="refusal">Null if the action was allowed.</param>
+    /// <param name="user">Defaults to the authenticated user.</param>
     public void Audit(string action, string what, string? refusal = null, string? user = null) =>
         Node.Security.Audit?.Add(user ?? Login.Rights.User, session.ClientAddress, Header.ClientId, action, what, refusal);
 
-    /// <summary>The client has said who it is: its requests may be as large as those of others.</summary>
+    /// <summary>Lifts the request size limit for unauthenticated clients.</summary>
     public void LoggedIn() => session.LoggedIn();
 
-    /// <summary>Nothing more is served on the connection, which ends when the answer is sent.</summary>
-    /// <param name="delay">So long the client waits for it.</param>
+    /// <summary>Stops serving the connection, and closes it after this response.</summary>
+    /// <param name="delay">How long to delay the response.</param>
     public void EndAfterAnswer(TimeSpan delay)
     {
         AnswerDelay = delay;
         session.IsEnding = true;
     }
 
-    /// <summary>Says in the node's log that the request, or a part of it, was refused for good.</summary>
+    /// <summary>Logs that the request, or a part of it, was permanently rejected.</summary>
     public void TellRefusal(string why) => session.TellRefusal(Header, why);
 
-    /// <summary>Ends the connection: the protocol has no other way to tell this client.</summary>
+    /// <summary>Closes the connection, for errors that the protocol cannot express.</summary>
     public void CloseConnection(string why)
     {
         Finish();
@@ -211,7 +210,7 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
         }
     }
 
-    /// <summary>A refusal has no form there: the connection just ends.</summary>
+    /// <summary>Raw tokens cannot carry an error, so a failure only closes the connection.</summary>
     private void ReplyToken(SaslAuthenticateResponse response)
     {
         if (response.ErrorCode == 0)
@@ -224,7 +223,7 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
         Finish();
     }
 
-    /// <summary>Counts what the answer takes beside the batches. A small one is counted with its request.</summary>
+    /// <summary>Charges the response's size beyond its batches. The request overhead covers a small one.</summary>
     private void HoldAnswer(WireWriter answer)
     {
         var bytes = answer.Length - _held;
@@ -275,6 +274,6 @@ internal interface IReplyTarget
     /// <summary>The time given to <see cref="PendingRequest.Await"/> is over; it may be called again after a new <c>Await</c>.</summary>
     void OnTimeout();
 
-    /// <summary>The connection is closing: parked work elsewhere should be taken back.</summary>
+    /// <summary>The connection is closing, so parked work should be cancelled.</summary>
     void OnAbandoned();
 }

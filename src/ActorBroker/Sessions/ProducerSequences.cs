@@ -6,13 +6,11 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>What became of the batches that idempotent producers sent over one connection. A partition that does not know a producer cannot tell whether it has been
-/// forgotten, or its first batch was refused a moment ago, as when nobody led yet. Were the next batch taken then, the first one could never be written: its repetition would be
-/// out of order, which clients take for "written long ago".</summary>
-/// <remarks>Owner: the connection's session. A producer sends all batches for a partition over one connection, the next ones before the first is answered.</remarks>
+/// <summary>Tracks the outcome of idempotent batches on one connection. A partition that does not know a producer cannot tell whether its state expired or its first batch was just rejected, for example during an election. If it accepted the next batch, the retry of the first would be out of order, which clients treat as already written.</summary>
+/// <remarks>Owner: the connection's session. A producer pipelines all batches for a partition over one connection.</remarks>
 internal sealed class ProducerSequences
 {
-    /// <summary>More than a producer writes to; the batches of others are not looked after.</summary>
+    /// <summary>More partitions than a producer normally uses. Further ones are not tracked.</summary>
     private const int PartitionsMax = 10_000;
 
     /// <summary>An idempotent producer has at most five batches in flight for a partition.</summary>
@@ -84,8 +82,7 @@ internal sealed class ProducerSequences
         return error;
     }
 
-    /// <param name="Unwritten">First sequence number of the earliest batch that is not known to be written; null: all are, or the partition knows the producer, and will see
-    /// what is missing.</param>
+    /// <param name="Unwritten">The base sequence of the earliest batch not known to be written. Null if all are written, or if the partition knows the producer and so detects gaps.</param>
     private readonly record struct Progress(long ProducerId, short ProducerEpoch, int? Unwritten)
     {
         /// <summary>First sequence number of the batch that arrived last.</summary>

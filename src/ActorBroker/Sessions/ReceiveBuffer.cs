@@ -9,21 +9,18 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>Bytes received and not yet used. Grows with what has arrived, and at once to what the client has sent before; never with what it claims.</summary>
-/// <remarks>Owner: the session's actor. Batches stay where they were received until they are written (<see cref="Lease"/>): then the next bytes go
-/// to another buffer.
-/// Its memory counts against the node's limit; up to <see cref="BytesAlways"/> it is taken whether there is room or not, so that small requests are
-/// served however much others send.</remarks>
+/// <summary>A connection's unprocessed bytes. The buffer grows with the bytes received and with earlier frame sizes, never with a claimed length alone.</summary>
+/// <remarks>Owner: the session's actor. Leased batches (<see cref="Lease"/>) stay in place until they are written, and later bytes go to another buffer. The memory counts against the node's limit, but up to <see cref="BytesAlways"/> is always granted, so that small requests are served under any load.</remarks>
 internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitTurn turn)
 {
     private const int BytesAtRest = 4 * ByteSizes.KiB;
     private const int BytesAlways = 16 * ByteSizes.KiB;
     private const int BytesKept = 256 * ByteSizes.KiB;
 
-    /// <summary>A client that sends large requests gets such a buffer to begin with: the rest follows with the request's first bytes.</summary>
+    /// <summary>The initial buffer for a client that sends large requests. It grows once the request starts to arrive.</summary>
     private const int BytesBeforeLarge = 64 * ByteSizes.KiB;
 
-    /// <summary>No buffer of more is taken before so much, or half of it, has arrived.</summary>
+    /// <summary>A larger buffer is allocated only after half of its size has arrived.</summary>
     private const int BytesUsualMax = 2 * ByteSizes.MiB;
 
     private Memory? _memory;
@@ -35,7 +32,7 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
     /// <summary>Where the next bytes go; never empty after <see cref="MakeRoom"/>.</summary>
     public Memory<byte> Free => _bytes.AsMemory(_end);
 
-    /// <summary>The part of <see cref="Free"/> that the frame needs that has begun: nothing behind it is received.</summary>
+    /// <summary>The part of <see cref="Free"/> that completes the current frame, so that no later frame is read.</summary>
     public Memory<byte> FreeForFrame
     {
         get
@@ -46,13 +43,13 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
         }
     }
 
-    /// <summary>Bytes of memory that it has now; what was leased from earlier memory is not among them.</summary>
+    /// <summary>The size of the current buffer, excluding earlier buffers that are still leased.</summary>
     public int Size => _bytes.Length;
 
     /// <summary>Whether it holds memory.</summary>
     public bool HoldsMemory => _memory is not null;
 
-    /// <summary>Whether bytes have come that were not taken.</summary>
+    /// <summary>Whether unprocessed bytes remain.</summary>
     public bool HasBytes => _start < _end;
 
     /// <summary>Counts against another limit from now on; what is held stays where it was counted.</summary>
@@ -83,7 +80,7 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
         return Exchange(SizeForMore());
     }
 
-    /// <summary>So many bytes have been put into <see cref="Free"/>.</summary>
+    /// <summary>Records that bytes were written to <see cref="Free"/>.</summary>
     public void Received(int count)
     {
         _end += count;
@@ -108,7 +105,7 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
         {
             frame = _bytes.AsMemory(_start + FrameReader.LengthBytes, length);
             _start += FrameReader.LengthBytes + length;
-            turn.End();    // also when the next request has begun: that one waits behind the others
+            turn.End();    // even if the next request has begun, it queues behind other sessions
             Learn(FrameReader.LengthBytes + length);
         }
 
@@ -118,7 +115,7 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
     /// <summary>A batch in the frame taken last, which stays readable where it is until the lease is disposed, by any thread.</summary>
     public BatchLease Lease(ReadOnlyMemory<byte> batch)
     {
-        // A few bytes must not keep a large buffer from others.
+        // Copy small batches, so that they do not pin a large buffer.
         var isFilled = _end >= _bytes.Length / 4;
         return isFilled && MemoryMarshal.TryGetArray(batch, out var part) && part.Array == _bytes
             ? _memory!.Lease(part.Offset, part.Count)
@@ -128,11 +125,11 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
     /// <summary>The length field of the frame that could not be taken; 0 while it is not there.</summary>
     public int ClaimedLength => _end - _start < FrameReader.LengthBytes ? 0 : BinaryPrimitives.ReadInt32BigEndian(_bytes.AsSpan(_start));
 
-    /// <summary>What the frame that could not be taken asks for; null while that is not there.</summary>
+    /// <summary>The API key of the incomplete frame, or null if it has not arrived.</summary>
     public ApiKey? ClaimedKey =>
         _end - _start < FrameReader.LengthBytes + sizeof(short) ? null : (ApiKey)BinaryPrimitives.ReadInt16BigEndian(_bytes.AsSpan(_start + FrameReader.LengthBytes));
 
-    /// <summary>Gives the memory back until <see cref="MakeRoom"/>.</summary>
+    /// <summary>Releases the memory until the next <see cref="MakeRoom"/>.</summary>
     public void Release()
     {
         Drop();
@@ -156,7 +153,7 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
         return Exchange(wanted) || Exchange(BytesAtRest);
     }
 
-    /// <summary>Bytes for the frame whose begin fills the buffer: all of it when the client has sent such frames before, else twice what came.</summary>
+    /// <summary>The next buffer size for a partial frame: the whole frame if the client has sent such sizes before, otherwise twice the bytes received.</summary>
     private int SizeForMore()
     {
         var arrived = _end - _start;
@@ -165,7 +162,7 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
         return (int)Math.Min(Math.Max(size, Math.Min(_bytes.Length, BytesKept)), Array.MaxLength);
     }
 
-    /// <summary>Large frames come again: the next one finds room at once. Small ones make that forgotten, slowly.</summary>
+    /// <summary>Tracks the usual frame size. It rises at once for a large frame, and decays slowly with small ones.</summary>
     private void Learn(int frameBytes)
     {
         if (frameBytes > _usual)
@@ -211,7 +208,7 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
         _start = _end = 0;
     }
 
-    /// <summary>Counts against the node's limit until nobody holds a part of it.</summary>
+    /// <summary>Counts against the node's limit until the last lease is released.</summary>
     private sealed class Memory(byte[] rented, SharedLimit total) : SharedBytes(rented)
     {
         protected override void OnReturned() => total.Give(Array.Length);

@@ -1,7 +1,7 @@
 namespace ActorBroker.Sessions;
 
-/// <summary>The requests of one connection in the order they came, which is the order of the answers.</summary>
-/// <remarks>Owner: the session's actor. A ring: calls are numbered without gaps, so a call's place is its number.</remarks>
+/// <summary>A connection's requests in arrival order, which is also the response order.</summary>
+/// <remarks>Owner: the session's actor. A ring buffer indexed by the consecutive call numbers.</remarks>
 internal sealed class ReplyQueue
 {
     private PendingRequest?[] _ring = new PendingRequest?[16];
@@ -13,16 +13,16 @@ internal sealed class ReplyQueue
     /// <summary>Bytes of the requests that are under way.</summary>
     public long RequestBytes { get; private set; }
 
-    /// <summary>Bytes that the answers of the requests under way have, or may come to have.</summary>
+    /// <summary>The actual or reserved size of the pending responses.</summary>
     public long AnswerBytes { get; private set; }
 
-    /// <summary>What the requests under way count for in the node's limit.</summary>
+    /// <summary>The memory that the pending requests are charged in the node's limit.</summary>
     public long CountedBytes => RequestBytes + ((long)Length * NodeLimits.RequestOverhead);
 
     /// <summary>Number that the next request must have.</summary>
     public long NextCall => _next;
 
-    /// <summary>What a request counts for in the node's limit.</summary>
+    /// <summary>The memory that a request is charged in the node's limit.</summary>
     public static long CountedBytesOf(PendingRequest request) => request.FrameBytes + NodeLimits.RequestOverhead;
 
     public void Add(PendingRequest request)
@@ -41,7 +41,7 @@ internal sealed class ReplyQueue
     /// <summary>The request with this number; null when it was answered already.</summary>
     public PendingRequest? Find(long call) => call >= _first && call < _next ? _ring[call & (_ring.Length - 1)] : null;
 
-    /// <summary>Takes the oldest request when its answer is there.</summary>
+    /// <summary>Dequeues the oldest request if it is complete.</summary>
     public bool TryTakeDone(out PendingRequest request)
     {
         request = null!;
@@ -58,7 +58,7 @@ internal sealed class ReplyQueue
         return true;
     }
 
-    /// <summary>Counts what a request's answer needs, after it was handled or answered; nothing once it was taken.</summary>
+    /// <summary>Updates the size counted for a request's response, unless it has been dequeued.</summary>
     public void Count(PendingRequest request)
     {
         if (request.Call < _first)

@@ -3,10 +3,10 @@ using ActorBroker.Partitions;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>Gives back what a reply carries when its request is over already.</summary>
+/// <summary>Releases the buffers of a reply whose request has already ended.</summary>
 internal static class ReplyReturns
 {
-    /// <param name="memory">What the reply was read for.</param>
+    /// <param name="memory">The share that the reply was charged to.</param>
     public static void GiveBack(IReply reply, LimitShare? memory = null)
     {
         if (reply is Fetched { Batches: { } batches } fetched)

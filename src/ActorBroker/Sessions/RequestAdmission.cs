@@ -6,16 +6,15 @@ using ActorBroker.Sessions.Rights;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>What holds for requests of every kind, before their handlers see them.</summary>
+/// <summary>The checks that apply to every request before its handler runs.</summary>
 internal static class RequestAdmission
 {
-    /// <summary>Kafka's records and older answers have room for 32,767 bytes. The rest is for what is made of a name: the id of a member, a message that
-    /// tells what is wrong with it.</summary>
+    /// <summary>Kafka's records and older responses allow 32,767 bytes. The margin is for strings derived from a name, such as member IDs and error messages.</summary>
     private const int StringBytesMax = 30_000;
 
     private const short FirstMetadataWithReliableTopicIds = 12;
 
-    /// <summary>Has the request handled, unless it is wrong whatever its kind.</summary>
+    /// <summary>Passes the request on to authorization and its handler, unless a string is too long.</summary>
     /// <param name="longestString">Bytes of the longest string in it.</param>
     public static void Admit(this PendingRequest request, RequestHandler handler, IRequest body, int longestString)
     {
@@ -31,13 +30,13 @@ internal static class RequestAdmission
         request.Refuse(body, ErrorCode.InvalidRequest, why);
     }
 
-    /// <summary>Answers with the error for all that the request asks for. Nothing of it is carried out.</summary>
-    /// <param name="why">For people; the client hears it where the answer has a place for it.</param>
+    /// <summary>Rejects the whole request, with the error on every item.</summary>
+    /// <param name="why">The error message, sent where the response has a field for it.</param>
     public static void Refuse(this PendingRequest request, IRequest body, ErrorCode error, string why)
     {
         if (body is ProduceRequest { Acks: 0 })
         {
-            request.CloseConnection($"a produce request with acks=0 failed: {why}, with {error}");    // there is no answer that could say so
+            request.CloseConnection($"a produce request with acks=0 failed: {why}, with {error}");    // acks=0 has no response that could carry the error
             return;
         }
 
@@ -55,8 +54,7 @@ internal static class RequestAdmission
         request.Reply(response);
     }
 
-    /// <summary>Two kinds of request have room for a topic's name and for its id, which may be of two topics. An id that does not count is taken away here, so that
-    /// rights, audit log and handler all mean the same one: that of the id where there is one, else that of the name.</summary>
+    /// <summary>DeleteTopics and Metadata can carry a topic name and an ID that refer to different topics. This clears the ID where the name takes precedence, so that authorization, the audit log and the handler agree on the topic.</summary>
     private static void NameTopicsOnce(IRequest body, short version)
     {
         if (body is DeleteTopicsRequest deletion)

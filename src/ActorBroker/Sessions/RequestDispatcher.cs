@@ -75,7 +75,7 @@ internal sealed class RequestDispatcher(
 
         Add(request);
         request.Admit(handler, body, reader.LongestString);
-        session.Quotas.Pause(header.Key);    // before the answer: what follows would come meanwhile
+        session.Quotas.Pause(header.Key);    // throttle now, or pipelined requests would be served before the response
         requests.Count(request);
     }
 

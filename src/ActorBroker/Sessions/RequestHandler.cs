@@ -16,7 +16,7 @@ internal abstract class RequestHandler(ApiKey key, short min, short max)
     public short Max { get; } = max;
 
     /// <summary>Answers now, or later through <see cref="PendingRequest.Await"/>.</summary>
-    /// <param name="request">The request's place among the others.</param>
+    /// <param name="request">The request's context, through which the handler responds.</param>
     /// <param name="body">Its byte fields are slices of the receive buffer: valid during this call only.</param>
     public abstract void Handle(PendingRequest request, IRequest body);
 }

@@ -104,16 +104,16 @@ internal sealed class RequestTable
         new DeleteShareGroupOffsetsHandler(),
     ];
 
-    /// <summary>The same APIs, each handler of clients' requests with another before it.</summary>
+    /// <summary>A copy of the table in which every client handler is wrapped.</summary>
     public RequestTable With(Func<RequestHandler, RequestHandler> before) => new([.. _byKey.OfType<RequestHandler>().Select(before), .. _forPeers.Values]);
 
     public RequestHandler? Find(ApiKey key) => (int)key >= 0 && (int)key < _byKey.Length ? _byKey[(int)key] : _forPeers.GetValueOrDefault(key);
 
-    /// <summary>Whether only nodes ask for it.</summary>
+    /// <summary>Whether the API is only for peers.</summary>
     public static bool IsForPeers(ApiKey key) => key >= ApiKey.PeerHello;
 
-    /// <summary>The answer to ApiVersions. What is for other nodes is not in it.</summary>
-    /// <param name="hasOldFeatures">Whether features may be listed that a cluster can be without (KIP-1022).</param>
+    /// <summary>The ApiVersions response. It omits the peer APIs.</summary>
+    /// <param name="hasOldFeatures">Whether to list features whose minimum level is 0 (KIP-1022).</param>
     public ApiVersionsResponse Describe(ErrorCode error, bool hasOldFeatures = false)
     {
         var response = new ApiVersionsResponse

@@ -1,9 +1,9 @@
 namespace ActorBroker.Sessions;
 
-/// <summary>Command to a session: see what its clock says.</summary>
+/// <summary>Command to a session: check its timeouts.</summary>
 internal sealed record SessionCheck;
 
-/// <summary>What a session's clock says.</summary>
+/// <summary>The result of a session's timeout check.</summary>
 internal enum SessionVerdict
 {
     Fine,
@@ -11,25 +11,24 @@ internal enum SessionVerdict
     /// <summary>No request for the idle timeout.</summary>
     Idle,
 
-    /// <summary>The client has taken nothing of its answers for the send timeout.</summary>
+    /// <summary>The client has read no response bytes for the send timeout.</summary>
     Unread,
 
     /// <summary>A request takes longer to arrive than its timeout.</summary>
     Unfinished,
 
-    /// <summary>So does the login.</summary>
+    /// <summary>The client did not authenticate within the receive timeout.</summary>
     NoLogin,
 
-    /// <summary>Nothing has come for a while: its receive buffer is better used elsewhere.</summary>
+    /// <summary>No bytes have arrived for a while, so the receive buffer can be released.</summary>
     Quiet,
 }
 
-/// <summary>The times of one connection: what takes too long, and when that is to be looked at.</summary>
-/// <remarks>Owner: the session's actor. <see cref="IsDue"/> may be read by any thread: one sweep over all sessions takes the place of a timer
-/// each. Times are milliseconds of the node's clock.</remarks>
+/// <summary>One connection's timeouts, and when to check them next.</summary>
+/// <remarks>Owner: the session's actor. Any thread may call <see cref="IsDue"/>, so that one sweep replaces a timer per session. Times are milliseconds of the node's clock.</remarks>
 internal sealed class SessionClock(KafkaSettings settings)
 {
-    /// <summary>After so long without a byte a connection has no buffer.</summary>
+    /// <summary>An idle connection releases its buffer after this time.</summary>
     private static readonly TimeSpan BufferKept = TimeSpan.FromSeconds(5);
 
     private readonly long _interval = (long)IntervalOf(settings).TotalMilliseconds;
@@ -43,14 +42,14 @@ internal sealed class SessionClock(KafkaSettings settings)
     private long? _taken;
     private bool _isQuiet;
 
-    /// <summary>How often sessions are to be looked at.</summary>
+    /// <summary>The interval between timeout checks.</summary>
     public static TimeSpan IntervalOf(KafkaSettings settings)
     {
         TimeSpan[] times = [BufferKept, settings.IdleTimeout / 4, settings.SendTimeout / 4, settings.RequestReceiveTimeout / 4];
         return times.Min() is var shortest && shortest < TimeSpan.FromMilliseconds(1) ? TimeSpan.FromMilliseconds(1) : shortest;
     }
 
-    /// <summary>Whether the session is to be told <see cref="SessionCheck"/>.</summary>
+    /// <summary>Whether the session needs a <see cref="SessionCheck"/>.</summary>
     public bool IsDue(long now) => now >= Volatile.Read(ref _checkAt);
 
     public void Start(long now)
@@ -59,7 +58,7 @@ internal sealed class SessionClock(KafkaSettings settings)
         Volatile.Write(ref _checkAt, now + _interval);
     }
 
-    /// <summary>Something has come.</summary>
+    /// <summary>Records that bytes have arrived.</summary>
     public void Received(long now)
     {
         _receivedAt = now;
@@ -70,19 +69,19 @@ internal sealed class SessionClock(KafkaSettings settings)
         }
     }
 
-    /// <summary>A whole request has come with what was received last.</summary>
+    /// <summary>Records that the last read completed a request.</summary>
     public void Requested()
     {
         _requestedAt = _receivedAt;
         _isUnfinished = false;
     }
 
-    /// <summary>Looks at the times.</summary>
+    /// <summary>Checks all timeouts.</summary>
     /// <param name="isServing">Requests are under way.</param>
-    /// <param name="taken">Bytes that the client has taken since it connected, while an answer is being sent.</param>
-    /// <param name="isUnfinished">A part of a request is there, and more is waited for.</param>
+    /// <param name="taken">The total bytes that the client has read, or null unless a response is being sent.</param>
+    /// <param name="isUnfinished">A partial request is buffered.</param>
     /// <param name="holdsBuffer">It waits for bytes and has a buffer for them.</param>
-    /// <param name="owesLogin">The client has to log in, and has not.</param>
+    /// <param name="owesLogin">The client has yet to authenticate.</param>
     public SessionVerdict Check(long now, bool isServing, long? taken, bool isUnfinished, bool holdsBuffer, bool owesLogin = false)
     {
         Volatile.Write(ref _checkAt, now + _interval);
@@ -119,7 +118,7 @@ internal sealed class SessionClock(KafkaSettings settings)
         return now - _requestedAt >= settings.IdleTimeout.TotalMilliseconds ? SessionVerdict.Idle : Rest(now, holdsBuffer, owesLogin);
     }
 
-    /// <summary>What the client was too slow at, for people; null: nothing.</summary>
+    /// <summary>Describes the timeout that the client exceeded, or returns null.</summary>
     public string? Explain(SessionVerdict verdict) => verdict switch
     {
         SessionVerdict.Unread => $"it did not read its response for {settings.SendTimeout} (broker.kafka.send-timeout)",

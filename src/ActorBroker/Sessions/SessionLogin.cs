@@ -9,12 +9,11 @@ using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.Sessions;
 
-/// <summary>Who the client of one connection is. Where it has to log in, nothing else is served before, and requests come in one order: handshake, then messages of the
-/// mechanism (KIP-43, KIP-152). It may log in again at any time, as the same user (KIP-368).</summary>
+/// <summary>One connection's authentication state. With SASL, the handshake and the mechanism's messages must precede other requests (KIP-43, KIP-152). A client may re-authenticate at any time as the same user (KIP-368).</summary>
 /// <remarks>Owner: the session's actor.</remarks>
 internal sealed class SessionLogin(NodeServices node, IClientConnection connection)
 {
-    /// <summary>Of a connection that has not logged in, or has no right at all.</summary>
+    /// <summary>The limit for a client that is unauthenticated or has no permissions.</summary>
     public const int RequestBytesMax = 64 * ByteSizes.KiB;
 
     private readonly IReadOnlyList<string> _mechanisms = node.Listener?.Mechanisms ?? [];
@@ -35,20 +34,20 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
 
     public ClientRights Rights { get; } = new(node.Security.Access, () => node.Metadata.Current.Access, connection.Address);
 
-    /// <summary>By which clients can log in here; empty: they need not, and cannot.</summary>
+    /// <summary>The listener's SASL mechanisms; empty if SASL is off.</summary>
     public IReadOnlyList<string> Mechanisms => _mechanisms;
 
-    /// <summary>By which the client has logged in, or wants to.</summary>
+    /// <summary>The mechanism that the client has chosen.</summary>
     public string Mechanism => _mechanism;
 
-    /// <summary>Nothing but a login is served.</summary>
+    /// <summary>The client must authenticate before other requests are served.</summary>
     public bool IsWanted => !_isIn;
 
-    /// <summary>The next frame is a message of the mechanism, and no request: so do clients that have begun with version 0 of the handshake.</summary>
+    /// <summary>The next frame is a raw SASL token, as after version 0 of SaslHandshake.</summary>
     public bool ExpectsToken => _areTokensRaw && _underWay is not null;
 
-    /// <summary>The client has not logged in, or may do nothing: it gets nothing that others would have to wait for.</summary>
-    /// <remarks>Not before its first bytes have come, and so its certificate.</remarks>
+    /// <summary>Whether the client is unauthenticated or has no permissions. Such a client may not hold resources that others wait for.</summary>
+    /// <remarks>Call it only after the first bytes have arrived, when the certificate is known.</remarks>
     public bool IsStranger() => IsWanted || LookAtCertificate() is not null || Rights.HasNone();
 
     /// <summary>Why a client's request is too large for its kind, or for this client; null: it is not.</summary>
@@ -60,13 +59,13 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
             ? _certificateRefusal ?? $"a request of {bytes} bytes; the limit is {RequestBytesMax} while {Rights.User} has no permissions. An administrator can grant them: actorbroker access allow"
         : null;
 
-    /// <summary>Decides whether such a request is served, and takes it down if not.</summary>
-    /// <returns>Why not; null: it is.</returns>
+    /// <summary>Decides whether the client may send this request, and audits a rejection.</summary>
+    /// <returns>The reason for a rejection, or null.</returns>
     public string? Admit(ApiKey request, string? clientId)
     {
         if (RequestTable.IsForPeers(request))
         {
-            return null;    // nodes prove by themselves who they are
+            return null;    // peers authenticate with the peer handshake
         }
 
         var refusal = LookAtCertificate() ?? (request is ApiKey.ApiVersions or ApiKey.SaslHandshake or ApiKey.SaslAuthenticate ? null
@@ -80,17 +79,17 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
         return refusal;
     }
 
-    /// <summary>Takes down a handshake that has failed.</summary>
+    /// <summary>Audits a failed TLS handshake.</summary>
     public void OnTlsRefused(string why) => node.Security.Audit?.Add(ClientRights.Anonymous, connection.Address, null, AuditTrail.Connect, "TLS", why);
 
-    /// <summary>Why the login holds no longer; null: it does.</summary>
+    /// <summary>Returns why the authentication is no longer valid, or null.</summary>
     public string? WhyOver() =>
         _until != TimeSpan.MaxValue && node.Now() > _until ? $"the SASL session of {Rights.User} has expired"
         : IsPasswordGone() ? $"{Rights.User} has been removed, or has another password"
         : null;
 
-    /// <summary>Begins a login.</summary>
-    /// <param name="areTokensRaw">The client sends the mechanism's messages as they are.</param>
+    /// <summary>Begins a SASL exchange.</summary>
+    /// <param name="areTokensRaw">The client sends SASL tokens without request headers.</param>
     public ErrorCode Begin(string mechanism, bool areTokensRaw)
     {
         if (_underWay is not null)
@@ -108,13 +107,13 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
         return ErrorCode.None;
     }
 
-    /// <summary>Takes the next message of the login that is under way.</summary>
-    /// <returns>Null: there is none.</returns>
+    /// <summary>Evaluates the next message of the current SASL exchange.</summary>
+    /// <returns>Null if no exchange is in progress.</returns>
     public ValueTask<LoginStep>? Hear(ReadOnlyMemory<byte> message) => _underWay?.HearAsync(message);
 
-    /// <summary>Takes what came out of a message.</summary>
-    /// <param name="lifetime">Of the login, if this was its end.</param>
-    /// <returns>Why the client is not let in; null: nothing speaks against it so far.</returns>
+    /// <summary>Applies the result of a SASL step.</summary>
+    /// <param name="lifetime">The session's lifetime, if this step completes the exchange.</param>
+    /// <returns>Why authentication failed, or null.</returns>
     public string? Take(LoginStep step, TimeSpan lifetime)
     {
         if (step.User is null && step.Refusal is null)
@@ -154,12 +153,12 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
     private string NoLogin(ApiKey request) =>
         $"it has not authenticated, and asks for {request}: set security.protocol to one with SASL, and sasl.mechanism to {string.Join(" or ", _mechanisms)}";
 
-    /// <summary>Names at an issuer or an authority are not chosen by whoever runs the cluster.</summary>
+    /// <summary>An external issuer or CA chooses its names, so it must not be able to impersonate an administrator.</summary>
     private static string NoPassword(string administrator, string proof) =>
         $"its {proof} names {administrator}, who is one of broker.security.administrators and authenticates by password alone";
 
     /// <summary>Takes the user from the client's certificate, once.</summary>
-    /// <returns>Why that lets nobody in; null: nothing speaks against it.</returns>
+    /// <returns>Why the certificate is rejected, or null.</returns>
     private string? LookAtCertificate()
     {
         if (!_hasLookedAtCertificate && _isIn && connection.Certificate is { } certificate)

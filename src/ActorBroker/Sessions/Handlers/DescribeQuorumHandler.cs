@@ -6,7 +6,7 @@ using PartitionAnswer = ActorBroker.Kafka.Messages.DescribeQuorumResponse.Quorum
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells who keeps the metadata log and how far each replica of it is (KIP-595). No other log is described.</summary>
+/// <summary>Describes the metadata quorum and each replica's progress (KIP-595). Other partitions are reported as unknown.</summary>
 internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumRequest>(ApiKey.DescribeQuorum)
 {
     protected override void Handle(PendingRequest request, DescribeQuorumRequest body) => new Call(request).Start(body);

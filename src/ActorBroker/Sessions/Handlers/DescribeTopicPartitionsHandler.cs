@@ -7,10 +7,10 @@ using Answer = ActorBroker.Kafka.Messages.DescribeTopicPartitionsResponse;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells of topics in pages, by their names' order, so that no answer is large however many partitions there are (KIP-966).</summary>
+/// <summary>Describes topics in pages, ordered by name, so that responses stay small (KIP-966).</summary>
 internal sealed class DescribeTopicPartitionsHandler() : RequestHandler<DescribeTopicPartitionsRequest>(ApiKey.DescribeTopicPartitions)
 {
-    /// <summary>A page has no more partitions, whatever the client wants: Kafka's <c>max.request.partition.size.limit</c>.</summary>
+    /// <summary>The maximum page size, like Kafka's <c>max.request.partition.size.limit</c>.</summary>
     private const int PartitionsMax = 2000;
 
     protected override void Handle(PendingRequest request, DescribeTopicPartitionsRequest body)
@@ -36,7 +36,7 @@ internal sealed class DescribeTopicPartitionsHandler() : RequestHandler<Describe
                 continue;
             }
 
-            // A topic that was made again meanwhile may have fewer partitions.
+            // A topic that was recreated meanwhile may have fewer partitions.
             var from = name == first.Topic ? Math.Min(first.Partition, topic.Partitions.Length) : 0;
             var end = Math.Min(topic.Partitions.Length, from + room);
             room -= end - from;
@@ -74,7 +74,7 @@ internal sealed class DescribeTopicPartitionsHandler() : RequestHandler<Describe
                 : lists.All,
             IsrNodes = lists.InSync,
             OfflineReplicas = lists.Offline,
-            EligibleLeaderReplicas = [],    // any replica that has what is committed can lead, and nobody keeps a list
+            EligibleLeaderReplicas = [],    // Raft can elect any replica with all committed records, so no list is kept
             LastKnownElr = [],
         };
     }

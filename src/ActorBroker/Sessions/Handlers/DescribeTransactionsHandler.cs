@@ -4,7 +4,7 @@ using ActorBroker.Transactions;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells how transactional ids stand that this node coordinates.</summary>
+/// <summary>Describes transactional IDs that this node coordinates.</summary>
 internal sealed class DescribeTransactionsHandler() : RequestHandler<DescribeTransactionsRequest>(ApiKey.DescribeTransactions)
 {
     protected override void Handle(PendingRequest request, DescribeTransactionsRequest body) => new Call(request).Start(body);

@@ -7,8 +7,7 @@ using PartitionAnswer = ActorBroker.Kafka.Messages.ElectLeadersResponse.Partitio
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Has partitions led by their preferred leaders (KIP-183), or by what is left of their replicas when most of these are lost (unclean, KIP-460). Otherwise the
-/// replicas elect a leader themselves, as soon as most of them are there.</summary>
+/// <summary>Runs preferred leader elections (KIP-183), and unclean elections among the remaining replicas when the majority is lost (KIP-460). Raft handles all other elections.</summary>
 internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest>(ApiKey.ElectLeaders)
 {
     private const sbyte Preferred = 0;
@@ -16,7 +15,7 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
 
     protected override void Handle(PendingRequest request, ElectLeadersRequest body) => new Call(request).Start(body);
 
-    /// <summary>What can be said without an election; null: there is to be one.</summary>
+    /// <summary>The result for a partition that gets no election, or null if it needs one.</summary>
     private static PartitionAnswer? Answer(ClusterImage image, TopicPartition name, bool isPreferred)
     {
         var (error, message) = image.Partition(name) is not { } partition ? (ErrorCode.UnknownTopicOrPartition, "there is no such partition")
@@ -104,8 +103,8 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
 
         protected override void TimedOut(int part) => RefuseAll(ErrorCode.RequestTimedOut, "timed out waiting for the result of the election");
 
-        /// <summary>Answers what needs no election.</summary>
-        /// <returns>The others.</returns>
+        /// <summary>Fills in the results of partitions that get no election.</summary>
+        /// <returns>The partitions that need one.</returns>
         private List<TopicPartition> Sort(ClusterImage image, List<ElectLeadersRequest.TopicPartitionsData>? chosen, bool isPreferred)
         {
             List<TopicPartition> elected = [];
@@ -126,7 +125,7 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
                     }
                     else if (chosen is null && answer.ErrorCode == (short)ErrorCode.ElectionNotNeeded)
                     {
-                        continue;    // asked about all partitions, Kafka leaves these out
+                        continue;    // Kafka omits these when the request names no partitions
                     }
 
                     results.Add(answer);

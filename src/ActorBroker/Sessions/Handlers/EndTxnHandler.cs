@@ -4,7 +4,7 @@ using ActorBroker.Transactions;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A producer commits its transaction, or aborts it. From version 5 on its epoch rises with that (KIP-890).</summary>
+/// <summary>Commits or aborts a transaction. From version 5, this bumps the producer epoch (KIP-890).</summary>
 internal sealed class EndTxnHandler() : RequestHandler<EndTxnRequest>(ApiKey.EndTxn)
 {
     private const short FirstVersionWithFenced = 2;

@@ -11,20 +11,18 @@ using ActorBroker.Sessions.Rights;
 namespace ActorBroker.Sessions.Handlers;
 
 /// <summary>Serves consumers.</summary>
-/// <remarks>Batches go out as they came in. The reference broker refuses zstd batches to fetches below version 10; here they are
-/// served, because kafka-python speaks version 4 and reads zstd all the same. A client that cannot read them says so itself.</remarks>
+/// <remarks>Batches are served as stored. Kafka refuses zstd batches below Fetch version 10, but this broker serves them, because kafka-python uses version 4 and can read zstd. A client that cannot read them reports that itself.</remarks>
 internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch)
 {
     private const short FirstVersionWithTopicIds = 13;
     private const sbyte CommittedOnly = 1;
 
-    /// <summary>kafka-python up to 2.0 speaks it, and ends with an exception at an answer that has batches and no record. Later versions are spoken by clients
-    /// that go on behind the last batch, whatever is in it, and get them all.</summary>
+    /// <summary>kafka-python up to 2.0 uses this version, and throws on a response that has batches but no records. Clients of later versions skip empty batches, so they get all of them.</summary>
     private const short LastVersionThatNeedsRecords = 4;
 
     protected override void Handle(PendingRequest request, FetchRequest body)
     {
-        // Who has had too much gets nothing and is told to wait. A Java client that begins a fetch session takes none from such an answer.
+        // A throttled client gets an empty response. The Java client ignores a new session in such a response, so none is created.
         var mustWait = request.Quotas.DebtOf(QuotaKey.ConsumerByteRate) > TimeSpan.Zero;
         if (mustWait && body.SessionEpoch == FetchSessions.InitialEpoch)
         {
@@ -49,14 +47,12 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         new Call(request, body, session).Start();
     }
 
-    /// <summary>One fetch request under way.</summary>
-    /// <remarks>When its partitions are few, and all that they may return fits into the answer, each answers as soon as it has enough. Otherwise they first
-    /// tell what they have; then those that have something are read in the order of the request, as long as there is room: one that has nothing
-    /// must not keep room from those behind it. Those that are not read go on waiting for the next request.</remarks>
-    /// <param name="session">Null: the client has none, and names all its partitions each time.</param>
+    /// <summary>One fetch request in progress.</summary>
+    /// <remarks>If there are few partitions and their limits fit into the response, each replies as soon as it has enough data. Otherwise they first report their available bytes, and those with data are read in request order while space remains, so that empty partitions reserve none. Unread partitions stay parked for the next request.</remarks>
+    /// <param name="session">Null for a sessionless fetch, which lists all its partitions.</param>
     private sealed class Call(PendingRequest request, FetchRequest body, FetchSession? session) : IReplyTarget
     {
-        /// <summary>So few partitions may all be asked anew each time.</summary>
+        /// <summary>Up to this many partitions can be fetched directly, without standing fetches.</summary>
         private const int FewPartitions = 8;
 
         private readonly List<Part> _parts = [];
@@ -77,7 +73,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         {
             var partitions = session?.Partitions ?? FetchedPartition.AllOf(body);
             var wanted = partitions.Sum(static partition => (long)Math.Max(0, partition.Wanted.PartitionMaxBytes));
-            var bytesMax = Math.Clamp(body.MaxBytes, 1, request.Quotas.BurstOf(QuotaKey.ConsumerByteRate, request.Node.Settings.FetchBytesMax));    // a first batch comes whole, however little is asked for
+            var bytesMax = Math.Clamp(body.MaxBytes, 1, request.Quotas.BurstOf(QuotaKey.ConsumerByteRate, request.Node.Settings.FetchBytesMax));    // the first batch is returned whole even above this limit
             _budget = new FetchBudget(bytesMax);
             _fits = wanted <= bytesMax && partitions.Count <= FewPartitions;
             _bytesLeft = Math.Min(wanted, bytesMax);
@@ -110,7 +106,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
             if (part.IsDone)
             {
-                request.Standing.OnReply(reply);    // news for the next request
+                request.Standing.OnReply(reply);    // keep the update for the next request
                 ReplyReturns.GiveBack(reply, request.Replies);
                 return;
             }
@@ -141,7 +137,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         {
             if (_isOverdue)
             {
-                // Partitions that were asked and did not answer in time: the client hears of them with its next fetch.
+                // Some partitions did not reply in time. The client fetches them again.
                 GiveUp();
                 return;
             }
@@ -176,13 +172,13 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                 error = image is null ? ErrorCode.UnknownTopicId : ErrorCode.None;
             }
 
-            // Here, and not where all rights are looked at: which partitions there are the node may know from an earlier request, and their topics' names since now.
+            // Authorized here instead of in RequestRules: the partitions may come from the fetch session, and topic IDs are resolved only now.
             if (error == ErrorCode.None && !MayRead(topic))
             {
                 error = ErrorCode.TopicAuthorizationFailed;
             }
 
-            // Never null records: some clients take null for a broken answer.
+            // Records must not be null, which some clients treat as a corrupt response.
             var answer = new FetchResponse.PartitionData
             {
                 PartitionIndex = partition.Key.Partition,
@@ -194,7 +190,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             var route = error == ErrorCode.None ? request.Node.Partitions.FindLeader(name) ?? NearReplicas.FindFollower(request.Node, name, body.RackId) : null;
             if (hasTopicId && route?.TopicId != partition.Key.TopicId)
             {
-                route = null;    // still that of a deleted topic
+                route = null;    // the route still belongs to a deleted topic
             }
 
             var part = new Part(partition, name, answer, route);
@@ -221,7 +217,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
         private void Ask()
         {
-            // Who does not wait wants to know how it is now.
+            // A fetch that does not wait needs the current state, so it cannot use standing fetches.
             _standing = !_fits && !_isOverdue && request.Standing.TryUse(request.Call) ? request.Standing : null;
             var bytesMin = _standing is not null ? Math.Max(1, body.MinBytes) : _mustAnswer ? 0 : Math.Max(0, body.MinBytes);
             for (var i = 0; i < _parts.Count; i++)
@@ -330,7 +326,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
                 if (_bytesFound > 0)
                 {
-                    // What was read takes memory that others wait for, as this request would for the rest.
+                    // The records already read hold memory that other requests need, so do not wait for more.
                     CompleteShort();
                 }
             }
@@ -341,7 +337,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             }
         }
 
-        /// <summary>Has those read that wait, as far as there is room for what they may return. Those left wait until it is known how much it was.</summary>
+        /// <summary>Reads parked partitions while their limits fit into the response. The rest wait until the actual sizes are known.</summary>
         private void CompleteParked()
         {
             var isRead = false;
@@ -370,7 +366,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
                 if (StandingFetches.IsOne(sent.Id) && part.Reserved == 0)
                 {
-                    Finish(part, ErrorCode.None, sent.HighWatermark, sent.LastStable, sent.LogStart);    // and it goes on waiting
+                    Finish(part, ErrorCode.None, sent.HighWatermark, sent.LastStable, sent.LogStart);    // the fetch stays parked
                 }
                 else
                 {
@@ -426,7 +422,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             {
                 LimitRecords(part);
 
-                // A session's consumer is told only what it does not know.
+                // An incremental response contains only the partitions that changed.
                 if (part.Asked.Learn(part.Answer) || session is null)
                 {
                     AddTo(_response.Responses, part);
@@ -495,14 +491,14 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
         public int BytesMax { get; } = Math.Max(0, asked.Wanted.PartitionMaxBytes);
 
-        /// <summary>What its partition has of it; it may go on waiting there when the part is done. Null: nothing was asked.</summary>
+        /// <summary>The fetch sent to the partition, or null. It can stay parked after this part is done.</summary>
         public SentFetch? Sent { get; set; }
 
         public bool IsDone { get; set; }
 
         public bool IsParked => !IsDone && Sent!.State == FetchState.Parked;
 
-        /// <summary>Bytes of the answer that are kept for it, while it is read.</summary>
+        /// <summary>The response bytes reserved for this part while it is read.</summary>
         public int Reserved { get; set; }
 
         /// <inheritdoc cref="Fetch.IsLimitHard"/>

@@ -7,8 +7,7 @@ using static ActorBroker.Kafka.Messages.DescribeClusterResponse;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Adds the node's own numbers to a description of the cluster, for who asks by the tagged field <c>IncludeFigures</c>: all that a console shows, in one
-/// answer. They are read from what the node publishes for itself: no partition is asked or woken. Topics that the client may not describe are left out.</summary>
+/// <summary>Adds the node's metrics to a DescribeCluster response when the tagged field <c>IncludeFigures</c> is set. It reads published state, so no partition is activated. Topics that the client may not describe are omitted.</summary>
 internal sealed class FiguresCall(PendingRequest request, DescribeClusterResponse response) : GatherCall(request)
 {
     private readonly FiguresData _figures = new() { DiskBytes = -1, DiskFreeBytes = -1 };
@@ -37,7 +36,7 @@ internal sealed class FiguresCall(PendingRequest request, DescribeClusterRespons
         }
     }
 
-    /// <summary>The disk stays unknown.</summary>
+    /// <summary>The disk size stays unknown.</summary>
     protected override void TimedOut(int part)
     {
     }
@@ -83,7 +82,7 @@ internal sealed class FiguresCall(PendingRequest request, DescribeClusterRespons
 
     private void AddPositions(NodeServices node)
     {
-        // After a restart nobody may ask for a group whose consumers are away: it is in the next answer.
+        // After a restart, a group without consumers is not loaded. Load all groups for the next response.
         node.Groups.Tell(new CoordinateAll(), Akka.Actor.ActorRefs.NoSender);
         var image = node.Metadata.Current;
         foreach (var (group, partition, offset) in node.Positions.All.Concat(node.Positions.OfShareGroups(image)))

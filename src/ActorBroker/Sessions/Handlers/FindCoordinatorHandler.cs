@@ -6,7 +6,7 @@ using CoordinatorAnswer = ActorBroker.Kafka.Messages.FindCoordinatorResponse.Coo
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells who coordinates a consumer group, or a transactional id. The first question makes the topic that keeps them.</summary>
+/// <summary>Finds the coordinator of a group or transactional ID. The first request creates the internal topic.</summary>
 internal sealed class FindCoordinatorHandler() : RequestHandler<FindCoordinatorRequest>(ApiKey.FindCoordinator)
 {
     private const short FirstVersionWithManyKeys = 4;

@@ -5,8 +5,8 @@ using ActorBroker.Kafka.Messages;
 namespace ActorBroker.Sessions.Handlers;
 
 /// <summary>A request that is one command to one group's coordinator.</summary>
-/// <param name="answer">Puts the coordinator's reply into the protocol's form.</param>
-/// <param name="refusal">The answer when the command was not looked at, or not in time.</param>
+/// <param name="answer">Converts the coordinator's reply to the response.</param>
+/// <param name="refusal">Builds the response for a rejected or timed-out command.</param>
 internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IResponse> answer, Func<GroupError, IResponse> refusal) : IReplyTarget
     where TReply : class, IReply
 {
@@ -17,7 +17,7 @@ internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IRe
     public Func<TReply, TimeSpan>? DelayOf { get; init; }
 
     /// <summary>Sends the command.</summary>
-    /// <param name="wait">How long the coordinator may hold the answer back, besides the ordinary time.</param>
+    /// <param name="wait">How long the coordinator may delay its reply, in addition to the request timeout.</param>
     public void Send(IGroupCommand command, TimeSpan wait = default)
     {
         // Older clients without a group.id store their offsets under the empty id.

@@ -3,7 +3,7 @@ using ActorBroker.Kafka;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>The coordinators' outcomes as the protocol says them. No default arm: a new one breaks the build here.</summary>
+/// <summary>Maps group errors to protocol errors. The switch has no default arm, so an unmapped error fails the build.</summary>
 internal static class GroupErrors
 {
     public static ErrorCode ToErrorCode(this GroupError error) => error switch
@@ -37,7 +37,7 @@ internal static class GroupErrors
         GroupError.InvalidPattern => ErrorCode.InvalidRegularExpression,
     };
 
-    /// <summary>True for what the member is not to do again; the rest is how groups live.</summary>
+    /// <summary>True for errors that a retry will not fix; the others are part of normal group operation.</summary>
     public static bool IsMistake(this GroupError error) => error
         is GroupError.InvalidGroupId
             or GroupError.InvalidSessionTimeout

@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A member says that it is alive, and hears whether it must rejoin.</summary>
+/// <summary>A classic-protocol heartbeat. The response tells the member whether to rejoin.</summary>
 internal sealed class HeartbeatHandler() : RequestHandler<HeartbeatRequest>(ApiKey.Heartbeat)
 {
     protected override void Handle(PendingRequest request, HeartbeatRequest body) =>

@@ -5,7 +5,7 @@ using ActorBroker.Transactions;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Gives an idempotent producer its id, a fresh one each time (KIP-98), and a transactional one its id and epoch: earlier instances are shut out.</summary>
+/// <summary>Gives an idempotent producer a new ID (KIP-98). A transactional producer gets its ID and a new epoch, which fences earlier instances.</summary>
 internal sealed class InitProducerIdHandler() : RequestHandler<InitProducerIdRequest>(ApiKey.InitProducerId)
 {
     private const short FirstVersionWithFenced = 4;

@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A consumer becomes, or stays, a member of its group. The answer comes when the other members have rejoined.</summary>
+/// <summary>Joins or rejoins a classic group. The response waits until the other members have rejoined.</summary>
 internal sealed class JoinGroupHandler() : RequestHandler<JoinGroupRequest>(ApiKey.JoinGroup)
 {
     private const short FirstVersionWithKnownMemberId = 4;

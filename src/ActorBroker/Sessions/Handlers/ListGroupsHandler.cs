@@ -5,7 +5,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells which groups there are, by state (version 4) and type (version 5) where asked for.</summary>
+/// <summary>Lists groups, optionally filtered by state (version 4) and type (version 5).</summary>
 internal sealed class ListGroupsHandler() : RequestHandler<ListGroupsRequest>(ApiKey.ListGroups)
 {
     private const string ClassicType = "classic";

@@ -6,7 +6,7 @@ using ActorBroker.Partitions;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Finds offsets: the first, the next, or by time.</summary>
+/// <summary>Looks up offsets: earliest, latest or by timestamp.</summary>
 internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(ApiKey.ListOffsets)
 {
     private const long Latest = -1;

@@ -4,8 +4,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells which partitions are on their way to other nodes, get more or fewer replicas, or wait for their turn (KIP-455). Partitions that stay where they are are
-/// left out.</summary>
+/// <summary>Lists the running and queued partition reassignments (KIP-455).</summary>
 internal sealed class ListPartitionReassignmentsHandler()
     : RequestHandler<ListPartitionReassignmentsRequest>(ApiKey.ListPartitionReassignments)
 {

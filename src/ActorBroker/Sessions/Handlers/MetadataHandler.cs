@@ -8,15 +8,15 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Tells which topics there are and who leads their partitions; creates a topic that is asked for where that is allowed.</summary>
+/// <summary>Describes topics and their partition leaders, and auto-creates requested topics where allowed.</summary>
 internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey.Metadata)
 {
     private const short FirstVersionWithAutoCreateFlag = 4;
 
-    /// <summary>Nobody has to wait until the topic is there, or until somebody knows whether it is; who does finds it with the next question.</summary>
+    /// <summary>A short wait for the controller's reply. After a timeout the client retries.</summary>
     private static readonly TimeSpan CreateTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>What an answer says besides topics.</summary>
+    /// <summary>Adds the brokers, cluster ID and controller ID.</summary>
     public static void DescribeCluster(MetadataResponse response, NodeServices node, ClusterImage image)
     {
         foreach (var online in image.OnlineNodes)
@@ -62,7 +62,7 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
                 return;
             }
 
-            // Version 0 to 3 cannot say no.
+            // Versions 0 to 3 cannot opt out of auto-creation.
             _mayCreate = Request.Node.AutoCreate && (version < FirstVersionWithAutoCreateFlag || body.AllowAutoTopicCreation);
             foreach (var topic in wanted)
             {
@@ -72,9 +72,7 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
             AnswerWhenAllReplied(CreateTimeout);
         }
 
-        /// <summary>A topic that was not there when it was asked for is unknown, also when it is there now: so does Kafka answer, and by it
-        /// frameworks decide whether a topic exists. One that is there, and that this node has not heard of, is not: librdkafka would give up
-        /// what it has to send to it.</summary>
+        /// <summary>As in Kafka, a topic that did not exist at the time of the request is unknown even if it has now been created: frameworks test for existence this way. An existing topic that this node has not seen yet gets LEADER_NOT_AVAILABLE, because librdkafka would fail its queued records.</summary>
         protected override void Take(int part, IReply reply)
         {
             if (reply is ControllerRefused { Error: ControllerError.TopicExists or ControllerError.NotAvailable or ControllerError.StorageFailed })

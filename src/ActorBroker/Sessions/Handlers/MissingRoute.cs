@@ -6,20 +6,20 @@ namespace ActorBroker.Sessions.Handlers;
 /// <summary>Why a partition is not served by this node, or not now.</summary>
 internal enum RouteGap
 {
-    /// <summary>Here, and refuses this after a storage error.</summary>
+    /// <summary>The local replica has failed after a storage error.</summary>
     Fenced,
 
-    /// <summary>Known, and without a leader now: on its way up, or on a node that is down.</summary>
+    /// <summary>The partition has no leader: it is starting, or its node is down.</summary>
     NotLed,
 
-    /// <summary>Known, and not led here.</summary>
+    /// <summary>Another node leads the partition.</summary>
     Elsewhere,
 
-    /// <summary>Not known at all.</summary>
+    /// <summary>The partition is not in the metadata.</summary>
     Unknown,
 }
 
-/// <summary>Finds out why there is no route to a partition's leader, or none that serves this.</summary>
+/// <summary>Explains why this node has no usable route to a partition's leader.</summary>
 internal static class MissingRoute
 {
     public static RouteGap Gap(NodeServices node, TopicPartition partition)
@@ -31,7 +31,7 @@ internal static class MissingRoute
             : RouteGap.Elsewhere;
     }
 
-    /// <summary>What a Kafka client hears. One that is told that there is no leader yet asks for metadata as well.</summary>
+    /// <summary>The error for a Kafka client. NOT_LEADER_OR_FOLLOWER also covers a missing leader, since it triggers a metadata refresh.</summary>
     public static ErrorCode ErrorFor(NodeServices node, TopicPartition partition) => Gap(node, partition) switch
     {
         RouteGap.Fenced => ErrorCode.KafkaStorageError.OrElsewhere(node, partition),
@@ -39,8 +39,7 @@ internal static class MissingRoute
         RouteGap.Unknown => ErrorCode.UnknownTopicOrPartition,
     };
 
-    /// <summary>What is wrong with this node's disk is no matter of a partition that others have as well: one of them leads it soon, and the client looks for that one.
-    /// kafka-python, up to 2.0, does not know KAFKA_STORAGE_ERROR, and would give up.</summary>
+    /// <summary>Turns a storage error of a replicated partition into NOT_LEADER_OR_FOLLOWER, because it will fail over. kafka-python up to 2.0 does not know KAFKA_STORAGE_ERROR, and would give up.</summary>
     public static ErrorCode OrElsewhere(this ErrorCode error, NodeServices node, TopicPartition partition) =>
         error == ErrorCode.KafkaStorageError && node.Metadata.Current.Partition(partition) is { Replicas.Length: > 1 } ? ErrorCode.NotLeaderOrFollower : error;
 }

@@ -3,10 +3,10 @@ using ActorBroker.Partitions;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Which replica a consumer should read that says where it stands (KIP-392). Kafka does the same with its <c>RackAwareReplicaSelector</c>.</summary>
+/// <summary>Selects the read replica for a consumer that sends its rack (KIP-392), like Kafka's <c>RackAwareReplicaSelector</c>.</summary>
 internal static class NearReplicas
 {
-    /// <summary>A follower in the consumer's rack; <see cref="NodeId.None"/>: nobody is nearer than this node, which leads.</summary>
+    /// <summary>An in-sync follower in the consumer's rack, or <see cref="NodeId.None"/> if none is closer than this leader.</summary>
     public static NodeId Find(NodeServices node, TopicPartition name, string rack)
     {
         var image = node.Metadata.Current;
@@ -15,12 +15,12 @@ internal static class NearReplicas
             return NodeId.None;
         }
 
-        // Where a rack has several, partitions in turn are read at one and at the other.
+        // Spread partitions over the replicas in the rack.
         var near = partition.Replicas.RemoveAll(replica => !IsIn(node, replica, rack) || !image.IsInSync(partition, replica));
         return near.IsEmpty ? NodeId.None : near[name.Partition % near.Length];
     }
 
-    /// <summary>This node's replica, if it follows, keeps up, and is in the consumer's rack; null: the consumer has to go to the leader.</summary>
+    /// <summary>The local replica if it is an in-sync follower in the consumer's rack. Otherwise null: the consumer must use the leader.</summary>
     public static PartitionRoute? FindFollower(NodeServices node, TopicPartition name, string rack) =>
         rack.Length > 0 && IsIn(node, node.Node, rack)
         && node.Partitions.Find(name) is { Role: PartitionRole.Follower } route && route.Followed != NodeId.None

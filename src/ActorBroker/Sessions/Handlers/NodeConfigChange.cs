@@ -8,9 +8,9 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>What a request wants changed of a node's settings.</summary>
-/// <param name="Nodes">One, or all that there are: the resource without a name.</param>
-/// <param name="IsDraining">Null: nothing.</param>
+/// <summary>The requested changes to a node's dynamic configs.</summary>
+/// <param name="Nodes">One node, or all nodes for the unnamed resource.</param>
+/// <param name="IsDraining">Null leaves it unchanged.</param>
 /// <param name="TopicDefaults">Under the names of the topic settings. Only for all nodes.</param>
 internal readonly record struct NodeConfigChange(
     ImmutableArray<NodeId> Nodes, bool? IsDraining, ImmutableArray<RateChange> Rates, ImmutableArray<SettingChange> TopicDefaults)
@@ -20,7 +20,7 @@ internal readonly record struct NodeConfigChange(
 
     /// <summary>Reads and validates a request. Any setting can be deleted, and set to the value that the node describes: tools do both.</summary>
     /// <param name="resource">A node id; empty for the cluster-wide defaults.</param>
-    /// <param name="isWhole">AlterConfigs: dynamic settings that are not named are reset. A drain goes on, as Kafka's tools do not know it.</param>
+    /// <param name="isWhole">AlterConfigs: unnamed dynamic settings are reset. A drain continues, because Kafka's tools do not know that setting.</param>
     public static (ErrorCode Error, string Message)? Read(
         NodeServices node, string resource, SettingChange[] configs, bool isWhole, out NodeConfigChange change)
     {

@@ -5,13 +5,13 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>The settings of a node that clients see: what it is, which is fixed, and whether it is being drained, which is not.</summary>
+/// <summary>The broker configs that clients can describe and alter.</summary>
 internal static class NodeConfigs
 {
     /// <summary>The protocol's number for settings of a node.</summary>
     public const sbyte Resource = 4;
 
-    /// <summary>The setting that is changed while nodes run: true hands over all partitions of the node.</summary>
+    /// <summary>A dynamic setting: true reassigns all of the node's partitions.</summary>
     public const string Drain = "broker.drain";
 
     private static readonly (ThrottledRate Rate, string Name, string Documentation)[] Rates =
@@ -21,7 +21,7 @@ internal static class NodeConfigs
         (ThrottledRate.Folders, "replica.alter.log.dirs.io.max.bytes.per.second", "Without effect: a node has one data folder, and nothing moves within it."),
     ];
 
-    /// <summary>What can be changed while nodes run, for people.</summary>
+    /// <summary>Lists the dynamic settings, for error messages.</summary>
     public static string Changeable =>
         $"{string.Join(", ", RateNames.Prepend(Drain))} can, and for all nodes, the resource without a name (kafka-configs --entity-default), "
         + string.Join(", ", TopicSetting.All.Values.Where(setting => !setting.IsIdle).Select(setting => setting.BrokerName).OfType<string>().Order(StringComparer.Ordinal));
@@ -80,7 +80,7 @@ internal static class NodeConfigs
         }
     }
 
-    /// <summary>What this node was started with, and others need not have been.</summary>
+    /// <summary>The settings that only the local node can report.</summary>
     public static IEnumerable<NodeSetting> OfThisNode(NodeServices node)
     {
         yield return Fixed("audit.topic", node.Security.Access.CurrentAuditTopic ?? "", "The audit log topic; empty if there is none.");
@@ -99,7 +99,7 @@ internal static class NodeConfigs
         }
     }
 
-    /// <summary>What was changed for all nodes while they run.</summary>
+    /// <summary>The dynamic cluster-wide defaults.</summary>
     public static IEnumerable<NodeSetting> OfAllNodes(NodeServices node) => TopicDefaults(node).Where(setting => setting.Source == ConfigSource.DynamicDefault);
 
     /// <summary>The topic setting whose default has this name; null: none.</summary>

@@ -7,7 +7,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A consumer stores its positions.</summary>
+/// <summary>Commits a group's offsets.</summary>
 internal sealed class OffsetCommitHandler() : RequestHandler<OffsetCommitRequest>(ApiKey.OffsetCommit)
 {
     private const short FirstVersionWithTopicIds = 10;

@@ -6,7 +6,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Forgets single positions of a group without members.</summary>
+/// <summary>Deletes a group's committed offsets of individual partitions.</summary>
 internal sealed class OffsetDeleteHandler() : RequestHandler<OffsetDeleteRequest>(ApiKey.OffsetDelete)
 {
     protected override void Handle(PendingRequest request, OffsetDeleteRequest body)

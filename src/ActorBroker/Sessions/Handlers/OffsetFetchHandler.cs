@@ -6,7 +6,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A consumer asks for its stored positions: of one group up to version 7, of several from version 8 on.</summary>
+/// <summary>Returns committed offsets: of one group up to version 7, and of several from version 8.</summary>
 internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(ApiKey.OffsetFetch)
 {
     private const short FirstVersionWithTopicIds = 10;
@@ -99,7 +99,7 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
             AnswerWhenAllReplied();
         }
 
-        /// <summary>The coordinator knows topics by name. Those that there are not are answered here, and not asked for.</summary>
+        /// <summary>Resolves topic IDs to the names that the coordinator uses. Unknown IDs get their error here.</summary>
         private void FindNames(List<OffsetFetchRequest.OffsetFetchRequestTopics>? topics, OffsetFetchResponse.OffsetFetchResponseGroup answer) => topics?.RemoveAll(topic =>
         {
             if (Request.Node.Metadata.Current.Topic(topic.TopicId) is { } known)

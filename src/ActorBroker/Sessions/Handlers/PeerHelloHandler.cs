@@ -4,7 +4,7 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Another node wants to link to this one, or somebody who says so.</summary>
+/// <summary>The first step of the peer handshake. The sender is not authenticated yet.</summary>
 internal sealed class PeerHelloHandler() : RequestHandler<PeerHelloRequest>(ApiKey.PeerHello, 0, 0)
 {
     protected override void Handle(PendingRequest request, PeerHelloRequest body)

@@ -6,7 +6,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Passes on what another node tells this one. The answer says that it has arrived, and all before it.</summary>
+/// <summary>Delivers another node's RPCs and Raft messages. The response acknowledges this request and all earlier ones.</summary>
 internal sealed class PeerMessagesHandler() : RequestHandler<PeerMessagesRequest>(ApiKey.PeerMessages, 0, PeerHandshake.MessagesVersion)
 {
     /// <summary>Produce path 6/8 (a): the follower's <see cref="ClientSessionActor"/> has read the leader's request like a client's. This
@@ -42,7 +42,7 @@ internal sealed class PeerMessagesHandler() : RequestHandler<PeerMessagesRequest
                 return;
             }
 
-            // What is dropped is sent again: Raft notices. To stop reading would hold up everybody else's.
+            // Raft resends dropped records. Pausing the connection instead would stall all other partitions.
             if (mail.Records is null || hasRoom)
             {
                 peers.Replicas.Deliver(new ReplicaMail(topicId, mail.Partition, mail.LogStart, message, mail.Records is { } records ? request.Lease(records) : null)

@@ -3,7 +3,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Lets a node in that proves which one it is.</summary>
+/// <summary>Completes the peer handshake by verifying the node's proof of identity.</summary>
 internal sealed class PeerProofHandler() : RequestHandler<PeerProofRequest>(ApiKey.PeerProof, 0, 0)
 {
     protected override void Handle(PendingRequest request, PeerProofRequest body)

@@ -4,7 +4,7 @@ using ActorBroker.Partitions;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>The broker's own outcomes as the protocol says them. No default arms: a new outcome breaks the build here.</summary>
+/// <summary>Maps internal errors to protocol errors. The switches have no default arms, so an unmapped error fails the build.</summary>
 internal static class ProduceErrors
 {
     public static ErrorCode ToErrorCode(this AppendError error) => error switch
@@ -17,7 +17,7 @@ internal static class ProduceErrors
         AppendError.InvalidProducerEpoch => ErrorCode.InvalidProducerEpoch,
         AppendError.InvalidTransaction => ErrorCode.InvalidTxnState,
         AppendError.UnknownTransactionalId => ErrorCode.InvalidProducerIdMapping,
-        AppendError.CoordinatorBusy => ErrorCode.NotEnoughReplicas,    // what Kafka says: every client retries it
+        AppendError.CoordinatorBusy => ErrorCode.NotEnoughReplicas,    // as in Kafka; every client retries it
         AppendError.Overloaded => ErrorCode.RequestTimedOut,    // no closer code; every client retries it
         AppendError.TimedOut => ErrorCode.RequestTimedOut,
         AppendError.DiskFailed => ErrorCode.KafkaStorageError,
@@ -35,7 +35,7 @@ internal static class ProduceErrors
         FetchError.RemoteDataLost => ErrorCode.CorruptMessage,    // consumers report this one, and retry a storage error silently
     };
 
-    /// <summary>What a client hears of a batch that was refused before it reached its partition.</summary>
+    /// <summary>The error for a batch that was rejected before it reached its partition.</summary>
     public static ErrorCode ToErrorCode(this BatchError error) => error switch
     {
         BatchError.None => ErrorCode.None,

@@ -10,8 +10,7 @@ using ActorBroker.Topics;
 namespace ActorBroker.Sessions.Handlers;
 
 /// <summary>Handles Produce requests.</summary>
-/// <remarks>Versions 0 to 2 carry formats that are not kept and are answered with an error; they are announced all the same,
-/// because librdkafka up to 2.11 stops compressing, or falls back to such a format, when the announced minimum is above 0.</remarks>
+/// <remarks>Versions 0 to 2 carry unsupported record formats and get an error. They are still advertised, because librdkafka up to 2.11 stops compressing, or falls back to such a format, if the minimum version is above 0.</remarks>
 internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.Produce)
 {
     private const short FirstVersionWithBatches = 3;
@@ -42,7 +41,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
         call.Start();
     }
 
-    /// <summary>One produce request under way.</summary>
+    /// <summary>One produce request in progress.</summary>
     private sealed class Call(PendingRequest request, ProduceRequest body) : GatherCall(request)
     {
         private readonly List<(SentBatch Sent, ProduceResponse.PartitionProduceResponse Answer)> _parts = new(1);
@@ -117,7 +116,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             }
         }
 
-        /// <summary>The data may be in the log all the same; the client's retry finds out by its sequence numbers.</summary>
+        /// <summary>The batch may still have been written. Sequence numbers deduplicate the client's retry.</summary>
         protected override void TimedOut(int part) => Refuse(_parts[part].Answer, ErrorCode.RequestTimedOut, _parts[part].Sent.Partition.ToString());
 
         private void Append(TopicPartition partition, ReadOnlyMemory<byte>? records, ProduceResponse.PartitionProduceResponse answer)
@@ -172,7 +171,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             }
         }
 
-        /// <summary>Null: the batch is in none.</summary>
+        /// <summary>Returns null for a non-transactional batch.</summary>
         private BatchTransaction? TransactionOf(in SentBatch sent, BatchLease batch) =>
             body.TransactionalId is { } id && BatchView.Of(batch).IsTransactional
                 ? new BatchTransaction(id, sent.ProducerId, sent.ProducerEpoch, Request.Header.Version >= FirstVersionThatJoins)
@@ -191,8 +190,8 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             _ => refused.Error.ToErrorCode().OrElsewhere(Request.Node, sent.Partition),
         };
 
-        /// <param name="taken">What is to be appended; null: nothing.</param>
-        /// <param name="split">Null: no record of it waits.</param>
+        /// <param name="taken">The batch to append, or null.</param>
+        /// <param name="split">Null if the batch has no delayed records.</param>
         private ErrorCode Admit(
             TopicPartition partition, PartitionRoute? route, ReadOnlyMemory<byte>? records, ProduceResponse.PartitionProduceResponse answer,
             out BatchLease? taken, out SplitBatch? split, out string? message)

@@ -4,9 +4,8 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>The replicas of partitions as a metadata answer lists them. Thousands of partitions have their replicas on the same few nodes: those on the same
-/// ones, none of which lags, share their lists.</summary>
-/// <remarks>For one answer, made from one image. The lists are only to be read.</remarks>
+/// <summary>Builds the replica lists of a metadata response. Partitions with the same replicas and no lagging one share their lists, which saves allocations.</summary>
+/// <remarks>Valid for one response and one image. The lists must not be modified.</remarks>
 internal sealed class ReplicaLists(ClusterImage image)
 {
     private static readonly List<int> None = [];

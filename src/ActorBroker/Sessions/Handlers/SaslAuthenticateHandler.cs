@@ -7,10 +7,10 @@ using Akka.Actor;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A client sends a message of the mechanism by which it logs in. Who is refused is told after a moment, and then left.</summary>
+/// <summary>Processes one SASL message. A failure is reported after a delay, and then the connection closes.</summary>
 internal sealed class SaslAuthenticateHandler() : RequestHandler<SaslAuthenticateRequest>(ApiKey.SaslAuthenticate)
 {
-    /// <summary>As in Kafka: who tries passwords does not get far (connection.failed.authentication.delay.ms).</summary>
+    /// <summary>Slows down password guessing, like Kafka's connection.failed.authentication.delay.ms.</summary>
     private static readonly TimeSpan RefusalDelay = TimeSpan.FromMilliseconds(100);
 
     protected override void Handle(PendingRequest request, SaslAuthenticateRequest body)

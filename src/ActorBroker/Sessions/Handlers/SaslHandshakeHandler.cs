@@ -4,10 +4,10 @@ using ActorBroker.Security.Audit;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A client says by which mechanism it wants to log in.</summary>
+/// <summary>Selects the SASL mechanism.</summary>
 internal sealed class SaslHandshakeHandler() : RequestHandler<SaslHandshakeRequest>(ApiKey.SaslHandshake)
 {
-    /// <summary>Kafka has never served a mechanism to requests that are not wanted, and clients know this answer.</summary>
+    /// <summary>The reason that is logged when a listener has no SASL mechanisms.</summary>
     private const string NotHere = "this listener does not use SASL: set security.protocol=PLAINTEXT, or SSL";
 
     protected override void Handle(PendingRequest request, SaslHandshakeRequest body)

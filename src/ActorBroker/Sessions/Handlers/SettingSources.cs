@@ -4,26 +4,26 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>One of the values that a setting was given.</summary>
-/// <param name="Name">Of the setting, there where it was given.</param>
+/// <summary>A setting's value from one source.</summary>
+/// <param name="Name">The setting's name in that source.</param>
 internal readonly record struct SettingSynonym(ConfigSource Source, string Name, string Value);
 
-/// <summary>All that was said about the settings of a topic: for itself, for all topics, in the node's configuration, and by default.</summary>
-/// <param name="given">The topic's own.</param>
-/// <param name="shared">What all topics were given while nodes run.</param>
+/// <summary>A topic's settings from all sources: the topic, the dynamic cluster defaults, the node's configuration and the built-in defaults.</summary>
+/// <param name="given">The topic's overrides.</param>
+/// <param name="shared">The dynamic cluster defaults.</param>
 internal sealed class SettingSources(NodeServices node, ImmutableDictionary<string, string> given, ImmutableDictionary<string, string> shared)
 {
     private readonly ImmutableDictionary<string, string> _all = shared.SetItems(given);
     private readonly TopicSettings _inForce = node.TopicDefaults.With(shared.SetItems(given));
 
     public static SettingSources Of(NodeServices node, TopicImage topic) => topic.IsInternal
-        ? new SettingSources(node, topic.Configs.SetItem("cleanup.policy", TopicNames.CleanupPolicyOf(topic.Name)), ImmutableDictionary<string, string>.Empty)    // whatever it was given
+        ? new SettingSources(node, topic.Configs.SetItem("cleanup.policy", TopicNames.CleanupPolicyOf(topic.Name)), ImmutableDictionary<string, string>.Empty)    // an internal topic's policy cannot be overridden
         : new SettingSources(node, topic.Configs, node.Metadata.Current.TopicDefaults);
 
-    /// <summary>Of topics that were given nothing.</summary>
+    /// <summary>The sources for a topic without overrides.</summary>
     public static SettingSources OfDefaults(NodeServices node) => new(node, ImmutableDictionary<string, string>.Empty, node.Metadata.Current.TopicDefaults);
 
-    /// <summary>What was said about a setting; the first is in force.</summary>
+    /// <summary>A setting's values from all sources, effective value first.</summary>
     public IReadOnlyList<SettingSynonym> Of(TopicSetting setting)
     {
         var synonyms = Said(setting).ToArray();

@@ -5,7 +5,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A group's leader hands in the assignment, every member gets its own.</summary>
+/// <summary>The group leader submits the assignment, and each member receives its part.</summary>
 internal sealed class SyncGroupHandler() : RequestHandler<SyncGroupRequest>(ApiKey.SyncGroup)
 {
     protected override void Handle(PendingRequest request, SyncGroupRequest body)

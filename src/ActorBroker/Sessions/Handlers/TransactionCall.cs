@@ -5,9 +5,9 @@ using ActorBroker.Transactions;
 namespace ActorBroker.Sessions.Handlers;
 
 /// <summary>A request that is one command to a transactional id's coordinator.</summary>
-/// <param name="command">Makes it, with a producer id that nobody has, or −1 where none is at hand: few commands need one, and are sent again with it.</param>
-/// <param name="answer">Puts the coordinator's reply into the protocol's form.</param>
-/// <param name="refusal">The answer when nothing was done.</param>
+/// <param name="command">Builds the command from an unused producer ID, or −1. The few commands that need an ID are resent with one.</param>
+/// <param name="answer">Converts the coordinator's reply to the response.</param>
+/// <param name="refusal">Builds the error response.</param>
 internal sealed class TransactionCall<TReply>(
     PendingRequest request, Func<long, ITransactionCommand> command, Func<TReply, IResponse> answer, Func<TransactionError, IResponse> refusal) : IReplyTarget
     where TReply : class, IReply

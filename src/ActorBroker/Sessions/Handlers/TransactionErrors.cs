@@ -3,10 +3,10 @@ using ActorBroker.Transactions;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>The outcomes of transactions' coordinators as the protocol says them. No default arm: a new one breaks the build here.</summary>
+/// <summary>Maps transaction errors to protocol errors. The switch has no default arm, so an unmapped error fails the build.</summary>
 internal static class TransactionErrors
 {
-    /// <param name="knowsFenced">Older versions of a request know only that the epoch is not right (KIP-588).</param>
+    /// <param name="knowsFenced">False for request versions that predate PRODUCER_FENCED (KIP-588).</param>
     public static ErrorCode ToErrorCode(this TransactionError error, bool knowsFenced = true) => error switch
     {
         TransactionError.None => ErrorCode.None,
@@ -18,7 +18,7 @@ internal static class TransactionErrors
         TransactionError.ProducerFenced => knowsFenced ? ErrorCode.ProducerFenced : ErrorCode.InvalidProducerEpoch,
         TransactionError.InvalidTransactionState => ErrorCode.InvalidTxnState,
         TransactionError.InvalidTimeout => ErrorCode.InvalidTransactionTimeout,
-        TransactionError.NeedsProducerId => ErrorCode.CoordinatorNotAvailable,    // nobody had one to give; it is asked again
+        TransactionError.NeedsProducerId => ErrorCode.CoordinatorNotAvailable,    // no producer ID was available; the client retries
         TransactionError.IdNotFound => ErrorCode.TransactionalIdNotFound,
         TransactionError.Failed => ErrorCode.UnknownServerError,
     };

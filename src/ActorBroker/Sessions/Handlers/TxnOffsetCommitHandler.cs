@@ -8,7 +8,7 @@ using ActorBroker.Partitions;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>A producer commits a group's positions: they count when its transaction is committed.</summary>
+/// <summary>Commits a group's offsets in a transaction. They take effect when it commits.</summary>
 internal sealed class TxnOffsetCommitHandler() : RequestHandler<TxnOffsetCommitRequest>(ApiKey.TxnOffsetCommit)
 {
     private const short FirstVersionThatJoins = 5;

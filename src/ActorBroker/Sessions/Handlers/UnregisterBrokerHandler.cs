@@ -5,8 +5,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Forgets a node that does not come back (KIP-631). Unlike Kafka, others get its replicas, and what only it had is not given up unasked:
-/// <see cref="UnregisterBrokerRequest.MayLoseData"/>, which only ActorBroker knows.</summary>
+/// <summary>Decommissions a permanently lost node (KIP-631). Unlike in Kafka, its replicas are reassigned, and data loss requires the extension field <see cref="UnregisterBrokerRequest.MayLoseData"/>.</summary>
 internal sealed class UnregisterBrokerHandler() : RequestHandler<UnregisterBrokerRequest>(ApiKey.UnregisterBroker)
 {
     protected override void Handle(PendingRequest request, UnregisterBrokerRequest body) => new Call(request).Start(body);
@@ -32,7 +31,7 @@ internal sealed class UnregisterBrokerHandler() : RequestHandler<UnregisterBroke
             }
             else if (reply is NodeChanged changed)
             {
-                _response.ErrorMessage = changed.Loss;    // what was accepted, in the words of the refusal before
+                _response.ErrorMessage = changed.Loss;    // describes the accepted data loss
             }
         }
 

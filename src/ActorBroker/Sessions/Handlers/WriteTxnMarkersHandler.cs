@@ -8,7 +8,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions.Handlers;
 
-/// <summary>Ends transactions in single partitions, for people who end one that hangs (KIP-664). Coordinators have another way.</summary>
+/// <summary>Lets an operator end a hanging transaction in individual partitions (KIP-664). Coordinators use peer RPCs instead.</summary>
 internal sealed class WriteTxnMarkersHandler() : RequestHandler<WriteTxnMarkersRequest>(ApiKey.WriteTxnMarkers)
 {
     protected override void Handle(PendingRequest request, WriteTxnMarkersRequest body) => new Call(request).Start(body);

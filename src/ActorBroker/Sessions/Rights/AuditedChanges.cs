@@ -7,15 +7,15 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions.Rights;
 
-/// <summary>The requests that the audit log tells of also when they are allowed, and what it says of them.</summary>
-/// <remarks>Each thing that is changed has a text of its own, in which each name is cut by itself: no name, however long, and no number of them hides another one.</remarks>
+/// <summary>Describes the requests that are audited even when they are allowed.</summary>
+/// <remarks>Each changed resource gets one entry, and each name is truncated separately, so long or numerous names cannot hide a change.</remarks>
 internal static class AuditedChanges
 {
-    /// <summary>No topic and no user has more.</summary>
+    /// <summary>Covers the longest topic and user names.</summary>
     private const int LettersMax = 255;
 
-    /// <param name="autoCreate">A topic that is asked for is created.</param>
-    /// <returns>Made as they are asked for. Null: the request changes nothing that is taken down.</returns>
+    /// <param name="autoCreate">Whether Metadata requests create topics.</param>
+    /// <returns>A lazy sequence, or null if the request is not audited.</returns>
     public static IEnumerable<string>? Of(IRequest request, ClusterImage image, bool autoCreate) => request switch
     {
         MetadataRequest { AllowAutoTopicCreation: true, Topics: { } topics } when autoCreate => topics
@@ -56,7 +56,7 @@ internal static class AuditedChanges
 
     private static string SubjectOf(sbyte resource, string name) => resource != NodeConfigs.Resource ? Cut(name) : name.Length == 0 ? "all nodes" : $"node {Cut(name)}";
 
-    /// <summary>No setting of ours is a secret; one that a client has made up may be, and its value is left out.</summary>
+    /// <summary>Omits the values of unknown settings, which may be secrets. No known setting is secret.</summary>
     private static string Setting(string subject, string name, string? value, SettingOperation operation = SettingOperation.Set)
     {
         var isKnown = TopicSetting.All.ContainsKey(name) || name == NodeConfigs.Drain || NodeConfigs.RateOf(name) is not null || NodeConfigs.DefaultOf(name) is not null

@@ -4,19 +4,19 @@ using ActorBroker.Security.Access;
 
 namespace ActorBroker.Sessions.Rights;
 
-/// <summary>A right that a request, or a part of it, needs.</summary>
-/// <param name="OrOnCluster">The same right on the cluster does as well.</param>
+/// <summary>A permission that a request, or a part of it, requires.</summary>
+/// <param name="OrOnCluster">The same permission on the cluster also suffices.</param>
 internal readonly record struct Need(AccessOperation Operation, ResourceKind Resource, string Name, bool OrOnCluster = false)
 {
     public static Need OnCluster(AccessOperation operation) => new(operation, ResourceKind.Cluster, AccessRule.ClusterName);
 
-    /// <summary>By which the client has asked, which may not know the name; empty: it has asked by that.</summary>
+    /// <summary>Set if the client named the topic by ID, so that the error does not reveal its name.</summary>
     public Guid TopicId { get; init; }
 
-    /// <summary>What the client is told when it lacks.</summary>
+    /// <summary>The error message when the permission is missing.</summary>
     public string Refusal => $"not allowed: {(TopicId == Guid.Empty ? this : this with { Name = $"{TopicId}" })}";
 
-    /// <summary>How the protocol says that it lacks.</summary>
+    /// <summary>The error code when the permission is missing.</summary>
     public ErrorCode Error => Resource switch
     {
         ResourceKind.Topic => ErrorCode.TopicAuthorizationFailed,

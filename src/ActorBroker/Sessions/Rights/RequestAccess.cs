@@ -4,7 +4,7 @@ using ActorBroker.Sessions.Handlers;
 
 namespace ActorBroker.Sessions.Rights;
 
-/// <summary>Lets through what a client has a right to, before any handler sees its request. The one place where that is decided.</summary>
+/// <summary>Authorizes a request before its handler runs.</summary>
 /// <remarks>Owner: the request.</remarks>
 internal sealed class RequestAccess
 {
@@ -15,7 +15,7 @@ internal sealed class RequestAccess
 
     private RequestAccess(RequestRule rule, IRequest body) => (_rule, _body) = (rule, body);
 
-    /// <summary>Has the request handled, as far as its client may ask for it.</summary>
+    /// <summary>Passes the authorized parts of a request to its handler.</summary>
     public static void Handle(PendingRequest request, RequestHandler handler, IRequest body)
     {
         var rights = request.Login.Rights;
@@ -87,7 +87,7 @@ internal sealed class RequestAccess
 
         if (request.Node.Security.Audit is { } audit && AuditedChanges.Of(body, request.Node.Metadata.Current, request.Node.AutoCreate) is { } changes)
         {
-            // What is not taken down is not done.
+            // A change that cannot be audited is rejected.
             var room = audit.RoomForChanges;
             string[] all = [.. changes.Take(room + 1)];
             if (all.Length > room)
@@ -107,7 +107,7 @@ internal sealed class RequestAccess
         handler.Handle(request, body);
     }
 
-    /// <summary>Completes the answer with what was refused, and takes from it what the client must not know of.</summary>
+    /// <summary>Adds the denied parts to the response, and removes what the client may not see.</summary>
     public void Complete(PendingRequest request, IResponse answer)
     {
         _rule.Hide(request.Node, request.Login.Rights, _body, answer);
@@ -123,7 +123,7 @@ internal sealed class RequestAccess
         request.Refuse(body, lack.Error, lack.Refusal);
     }
 
-    /// <summary>Says in the node's log and in the audit log that a right is lacking.</summary>
+    /// <summary>Writes a denial to the node's log and the audit log.</summary>
     public static void Tell(PendingRequest request, Need lack)
     {
         var why = $"{request.Login.Rights.User} is not allowed to: {lack}";

@@ -4,21 +4,21 @@ using ActorBroker.Security.Access;
 
 namespace ActorBroker.Sessions.Rights;
 
-/// <summary>What rights requests of one kind need, and what of the answer is shown to whom.</summary>
+/// <summary>The permissions that one API requires, and how its response is filtered.</summary>
 /// <remarks>Immutable; any thread.</remarks>
 internal abstract class RequestRule(ApiKey key)
 {
     public ApiKey Key { get; } = key;
 
-    /// <summary>A right that the client lacks, and without which nothing of the request is done; null: there is none.</summary>
+    /// <summary>Returns a missing permission that denies the whole request, or null.</summary>
     public abstract Need? FindLack(NodeServices node, ClientRights rights, IRequest body);
 
-    /// <summary>Takes the parts from the request for which the client has no right.</summary>
-    /// <param name="lacks">One for each list that had any: the first right that was missing, and the answer that refuses those parts.</param>
-    /// <returns>Whether something is left to be done.</returns>
+    /// <summary>Removes the unauthorized parts from the request.</summary>
+    /// <param name="lacks">Receives, for each affected list, the first missing permission and the error response for those parts.</param>
+    /// <returns>Whether any authorized part remains.</returns>
     public abstract bool TakeForbidden(NodeServices node, ClientRights rights, IRequest body, List<(Need Lack, IResponse Answer)> lacks);
 
-    /// <summary>Takes from an answer what the client must not know of.</summary>
+    /// <summary>Removes from a response what the client may not see.</summary>
     public abstract void Hide(NodeServices node, ClientRights rights, IRequest body, IResponse answer);
 }
 
@@ -35,18 +35,18 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
 
     private delegate bool Taking(NodeServices node, ClientRights rights, TRequest body, List<(Need Lack, IResponse Answer)> lacks);
 
-    /// <summary>The request as a whole needs a right.</summary>
-    /// <param name="need">Null: this one does not.</param>
+    /// <summary>Requires a permission for the whole request.</summary>
+    /// <param name="need">Returns null if the request needs none.</param>
     public RequestRule<TRequest> Whole(Func<TRequest, Need?> need) => Lacks((_, rights, body) => need(body) is { } needed && !needed.IsMet(rights) ? needed : null);
 
-    /// <summary>As <see cref="Whole"/>, where it is not one right.</summary>
+    /// <summary>Like <see cref="Whole"/>, with a custom check.</summary>
     public RequestRule<TRequest> Lacks(Func<NodeServices, ClientRights, TRequest, Need?> find)
     {
         _lacks.Add(find);
         return this;
     }
 
-    /// <summary>Each item of a list needs a right of its own; the others are served without it.</summary>
+    /// <summary>Requires a permission for each item of a list. The authorized items are still served.</summary>
     /// <param name="need">Null: the item needs none.</param>
     public RequestRule<TRequest> Each<TItem>(Func<TRequest, List<TItem>?> list, Func<NodeServices, TRequest, TItem, Need?> need)
     {
@@ -82,12 +82,12 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
         return this;
     }
 
-    /// <summary>Of a list in the answer, only items are shown on which the client has a right.</summary>
+    /// <summary>Filters a response list to the items that the client is authorized for.</summary>
     public RequestRule<TRequest> Shows<TResponse, TItem>(Func<TResponse, List<TItem>?> list, Func<TItem, Need?> need)
         where TResponse : class, IResponse =>
         Hides<TResponse>((_, rights, _, answer) => list(answer)?.RemoveAll(item => need(item) is { } needed && !needed.IsMet(rights)));
 
-    /// <summary>As <see cref="Shows"/>, where it is not one list.</summary>
+    /// <summary>Like <see cref="Shows"/>, with a custom filter.</summary>
     public RequestRule<TRequest> Hides<TResponse>(Action<NodeServices, ClientRights, TRequest, TResponse> hide)
         where TResponse : class, IResponse
     {

@@ -8,7 +8,7 @@ using static ActorBroker.Messages.ResourceKind;
 
 namespace ActorBroker.Sessions.Rights;
 
-/// <summary>Which rights each kind of request needs: as in Kafka. Every kind that a node serves has to be here; nodes prove among each other who they are, and need none.</summary>
+/// <summary>The permissions that each API requires, as in Kafka. Every client API must be listed. Peers authenticate separately and need none.</summary>
 internal static class RequestRules
 {
     private const sbyte TopicConfig = 2;
@@ -17,7 +17,7 @@ internal static class RequestRules
 
     private static readonly RequestRule[] All =
     [
-        // Who somebody is, and what is spoken, has to be found out before.
+        // Version negotiation and authentication come before authorization.
         Free<ApiVersionsRequest>(ApiKey.ApiVersions),
         Free<SaslHandshakeRequest>(ApiKey.SaslHandshake),
         Free<SaslAuthenticateRequest>(ApiKey.SaslAuthenticate),
@@ -94,7 +94,7 @@ internal static class RequestRules
         OnGroup<DeleteShareGroupOffsetsRequest>(ApiKey.DeleteShareGroupOffsets, Delete, body => body.GroupId)
             .Each(body => body.Topics, (_, _, topic) => On(Read, topic.TopicName)),
 
-        // Transactions. Who may write somewhere may do so idempotently.
+        // Transactions. Write permission on any topic implies idempotent writes.
         new RequestRule<InitProducerIdRequest>(ApiKey.InitProducerId)
             .Whole(body => body.TransactionalId is { } id ? new Need(Write, TransactionalId, id) : null)
             .Lacks((_, rights, body) => body.TransactionalId is null && Need.OnCluster(IdempotentWrite) is var need && !need.IsMet(rights) && !rights.AllowsSome(Write, Topic) ? need : null),
@@ -131,10 +131,10 @@ internal static class RequestRules
 
     private static readonly FrozenDictionary<ApiKey, RequestRule> ByKey = All.ToFrozenDictionary(rule => rule.Key);
 
-    /// <exception cref="KeyNotFoundException">Nobody has said what the kind needs: then nobody may do it.</exception>
+    /// <exception cref="KeyNotFoundException">The API has no rule, so it is never served.</exception>
     public static RequestRule Of(ApiKey key) => ByKey[key];
 
-    /// <summary>Positions in topics that a client has named are refused; where it asks for all, others are not shown.</summary>
+    /// <summary>Denies the offsets of unauthorized topics that the client named, and omits the other unauthorized topics.</summary>
     private static void HidePositions(NodeServices node, ClientRights rights, OffsetFetchRequest body, OffsetFetchResponse answer)
     {
         var named = body.Groups.SelectMany(group => group.Topics ?? [], (group, topic) => (group.GroupId, topic.Name)).ToHashSet();    // a group may be there twice
@@ -150,7 +150,7 @@ internal static class RequestRules
         bool IsHidden(OffsetFetchResponse.OffsetFetchResponseTopics topic) => On(Describe, node, topic.Name, topic.TopicId) is { } need && !need.IsMet(rights);
     }
 
-    /// <summary>A group whose members read what a client must not know of is refused as a whole, as Kafka does it.</summary>
+    /// <summary>As in Kafka, denies a whole group if its members read topics that the client may not describe.</summary>
     private static void HideMembers(NodeServices node, ClientRights rights, ConsumerGroupDescribeRequest body, ConsumerGroupDescribeResponse answer)
     {
         foreach (var group in answer.Groups.Where(group => group.Members.Exists(member => TopicsOf(member).Any(name => !rights.Allows(Describe, Topic, name)))))
@@ -159,7 +159,7 @@ internal static class RequestRules
             group.Members.Clear();
         }
 
-        // One that is gone has no name.
+        // A deleted topic has no name.
         static IEnumerable<string> TopicsOf(ConsumerGroupDescribeResponse.Member member) => member.Assignment.TopicPartitions.Concat(member.TargetAssignment.TopicPartitions)
             .Select(topic => topic.TopicName).Where(name => name.Length > 0).Concat(member.SubscribedTopicNames);
     }
@@ -189,6 +189,6 @@ internal static class RequestRules
 
     private static Need OfCoordinator(FindCoordinatorRequest body, string key) => new(Describe, body.KeyType == TransactionCoordinator ? TransactionalId : Group, key);
 
-    /// <summary>Later versions name topics by their ids. Null: there is none, which the answer says.</summary>
+    /// <summary>Resolves a topic ID if one is given. Returns null for an unknown ID, which the handler reports.</summary>
     private static string? NameOf(NodeServices node, string? name, Guid id) => id == Guid.Empty ? name : node.Metadata.Current.Topic(id)?.Name;
 }
