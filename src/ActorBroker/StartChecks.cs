@@ -8,7 +8,7 @@ using Akka.Configuration;
 
 namespace ActorBroker;
 
-/// <summary>What a node finds out about its object store, and about earlier releases, before it changes its data.</summary>
+/// <summary>Checks the object store and compatibility with earlier releases before the node changes its data.</summary>
 /// <param name="Folder">The data folder to use.</param>
 /// <param name="Warnings">For the log, once the node has one.</param>
 internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings)
@@ -51,7 +51,7 @@ internal sealed record StartChecks(string Folder, IReadOnlyList<string> Warnings
     }
 
     /// <summary>The first release cannot read a migrated folder: refused here, the node can still be started with that release.
-    /// A new node would wait for such peers for ever, or found a second cluster beside them.</summary>
+    /// A new node would wait for such peers forever, or form a second cluster beside them.</summary>
     private static async Task RefuseLegacyPeersAsync(IEnumerable<string> peers, CancellationToken cancellationToken)
     {
         var addresses = peers.Select(peer => Address.TryParse(peer, out var address) && address.HasGlobalScope ? address : null);

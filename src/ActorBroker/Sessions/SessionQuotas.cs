@@ -8,18 +8,16 @@ using LimitsByKey = System.Collections.Immutable.ImmutableDictionary<string, dou
 
 namespace ActorBroker.Sessions;
 
-/// <summary>What the client of one connection may do, by its user, its id and its address, and how long it must wait when it has done more (KIP-13, KIP-124, KIP-219).</summary>
-/// <remarks>Owner: the session's actor. What is spent is shared with the client's other connections to this node (<see cref="NodeLimits.Budgets"/>).
-/// While the cluster has no quotas, all this is a comparison a request.</remarks>
-/// <param name="wake">Tells the session <see cref="PauseOver"/> after so long, and not what it was told to tell before.</param>
-/// <param name="log">Is told why the client waits.</param>
+/// <summary>Enforces the user, client-id and IP quotas of one connection (KIP-13, KIP-124, KIP-219).</summary>
+/// <remarks>Owner: the session's actor. Budgets are shared with the client's other connections to this node (<see cref="NodeLimits.Budgets"/>). Without quotas, this costs one comparison per request.</remarks>
+/// <param name="wake">Schedules <see cref="PauseOver"/> for the session, replacing any earlier timer.</param>
+/// <param name="log">Records why the client is throttled.</param>
 internal sealed class SessionQuotas(NodeServices node, string address, Action<TimeSpan> wake, ClientLog? log = null)
 {
-    /// <summary>A connection waits no longer for its place among those of its address: clients wait 5 s and more for the first answer. So nobody is locked out, also
-    /// not who wants to change the quota.</summary>
+    /// <summary>The longest delay for connection_creation_rate. Clients wait at least 5 s for their first response, so the quota cannot lock out anyone, including the operator.</summary>
     public static readonly TimeSpan ArrivalMax = TimeSpan.FromSeconds(3);
 
-    /// <summary>Who pauses for longer looks so often whether the quotas are still the same.</summary>
+    /// <summary>How often a long pause checks whether the quotas have changed.</summary>
     private static readonly TimeSpan LookPause = TimeSpan.FromSeconds(5);
 
     private ImmutableDictionary<QuotaEntity, LimitsByKey> _known = ImmutableDictionary<QuotaEntity, LimitsByKey>.Empty;
@@ -32,14 +30,13 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
     private TimeSpan _pausedUntil;
     private TimeSpan _toldUntil;
 
-    /// <summary>The session takes no further request. One that has begun to come is let in, so that it fills no memory meanwhile.</summary>
+    /// <summary>The session reads no new request. A partial one is still completed, so that it does not hold memory during the pause.</summary>
     public bool IsPaused { get; private set; }
 
-    /// <summary>Not even the request that has begun to come is let in before the pause is over.</summary>
+    /// <summary>Even the partial request waits until the pause ends.</summary>
     public bool IsHeldBack { get; private set; }
 
-    /// <summary>A request has begun to come. The connection's first one waits while connections of its address come too fast; the first one with records waits
-    /// while its client is in debt, which nobody escapes by a new connection.</summary>
+    /// <summary>Called when a request starts to arrive. A connection's first request waits for the connection rate quota. Its first Produce waits for the client's debt, so that reconnecting does not evade the quota.</summary>
     /// <returns>Whether it must wait.</returns>
     public bool HoldBack(ApiKey request)
     {
@@ -62,7 +59,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         return IsHeldBack;
     }
 
-    /// <summary>A client has asked for something.</summary>
+    /// <summary>Resolves the quotas for the client of a request.</summary>
     public void Meet(string? clientId, string user)
     {
         var quotas = node.Metadata.Current.Quotas;
@@ -98,7 +95,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         }
     }
 
-    /// <summary>How long it takes until the client may do more of this.</summary>
+    /// <summary>The time until the client is within this quota again.</summary>
     public TimeSpan DebtOf(string limit)
     {
         var longest = TimeSpan.Zero;
@@ -115,7 +112,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         return longest;
     }
 
-    /// <summary>As much of it as the client may have at once.</summary>
+    /// <summary>The client's burst allowance for this quota, up to <paramref name="max"/>.</summary>
     public int BurstOf(string limit, int max)
     {
         foreach (var (_, limits) in _own)
@@ -129,8 +126,8 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         return max;
     }
 
-    /// <summary>Has the session pause until the client's debt is paid, if it has one after such a request.</summary>
-    /// <returns>Milliseconds from now on; 0: it need not.</returns>
+    /// <summary>Throttles the session until the client's debt for this kind of request is repaid.</summary>
+    /// <returns>The throttle time in milliseconds, or 0.</returns>
     public int Pause(ApiKey request)
     {
         if (_own.Length == 0)
@@ -149,8 +146,8 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         return time > debt ? Pause(time, QuotaKey.RequestPercentage) : Pause(debt, rate);
     }
 
-    /// <summary>The time that was given to <c>wake</c> is over.</summary>
-    /// <returns>False: the session has to pause on.</returns>
+    /// <summary>Called when the timer set through <c>wake</c> fires.</summary>
+    /// <returns>False if the session stays throttled.</returns>
     public bool EndPause()
     {
         var left = _pausedUntil - node.Now();
@@ -165,12 +162,12 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         return true;
     }
 
-    /// <param name="limit">That the debt is of.</param>
+    /// <param name="limit">The exceeded quota.</param>
     private int Pause(TimeSpan debt, string limit)
     {
         if (debt <= TimeSpan.Zero)
         {
-            return 0;    // before each request, which is spared a look at the clock
+            return 0;    // the common case avoids reading the clock
         }
 
         var pause = TimeSpan.FromMilliseconds(Math.Ceiling(debt.TotalMilliseconds));
@@ -186,7 +183,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         return (int)pause.TotalMilliseconds;
     }
 
-    /// <summary>Once a minute: a client that is throttled pauses after each request.</summary>
+    /// <summary>Records an event at most once a minute, because a throttled client pauses after every request.</summary>
     private void Tell(TimeSpan pause, string limit, TimeSpan now)
     {
         if (now >= _toldUntil && node.Events is not null)
@@ -208,5 +205,5 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
         node.Limits.Budgets.Of(new BudgetName(client.Type, client.Name, limit, perSecond, client.ClientName), now);
 }
 
-/// <summary>Told to a session whose client may go on.</summary>
+/// <summary>Timer: the session's pause may have ended.</summary>
 internal sealed record PauseOver;

@@ -10,8 +10,8 @@ internal sealed class DataFolder : IDisposable
 {
     private const string LockName = "node.lock";
 
-    /// <summary>Rises with each version that stores what the ones before it cannot read. That one reads all lower formats; a folder of before there were versions has no number.</summary>
-    /// <remarks>2: logs may hold records that wait. 3: the metadata may hold group settings and more kinds of ACLs.
+    /// <summary>Incremented when a version stores data that earlier versions cannot read. A version reads all lower formats. The oldest folders have no number.</summary>
+    /// <remarks>2: logs may hold delayed records. 3: the metadata may hold group settings and more kinds of ACLs.
     /// 4: the metadata has a cluster version, and hard states may hold Raft's control entries.
     /// 5: the metadata may hold events of version 10.</remarks>
     private const int Format = 5;
@@ -29,7 +29,7 @@ internal sealed class DataFolder : IDisposable
 
     public string Path { get; }
 
-    /// <summary>Tells this folder from every other, also from another one at the same place.</summary>
+    /// <summary>Identifies this folder, and distinguishes it from an earlier one at the same path.</summary>
     public Guid Id { get; }
 
     /// <exception cref="NodeStartException">It is in use, it belongs to another node, or it cannot be written.</exception>
@@ -61,7 +61,7 @@ internal sealed class DataFolder : IDisposable
         }
     }
 
-    /// <summary>What clients send, and what is kept of their passwords, is for the node's user only.</summary>
+    /// <summary>Restricts the folder to the node's OS user, because it holds records and credentials.</summary>
     private static void CreatePrivate(string path)
     {
         if (OperatingSystem.IsWindows())
@@ -92,7 +92,7 @@ internal sealed class DataFolder : IDisposable
         return cause.HResult is SharingViolation or WouldBlock or WouldBlockOnMac;
     }
 
-    /// <summary>Reads whose folder it is, or writes that it is this node's.</summary>
+    /// <summary>Verifies that the folder belongs to this node, or records that it does.</summary>
     private static Guid Identify(string path, NodeId node, bool isLasting)
     {
         var found = NodeProperties.Read(path);

@@ -18,7 +18,7 @@ public sealed class DiskSpace
     private long _checkBelow = Never;
     private Action? _check;
 
-    /// <summary>Why producers are refused, for people; null: they are not.</summary>
+    /// <summary>Why producers are rejected, or null.</summary>
     public string? Shortage
     {
         get => Volatile.Read(ref _shortage);

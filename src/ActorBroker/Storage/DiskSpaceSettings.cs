@@ -17,7 +17,7 @@ public sealed record DiskSpaceSettings(long FreeBytesMin, int FreePercentMin, Ti
             at.Duration("free-check-interval", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(1)));
     }
 
-    /// <summary>With less free bytes than this producers are refused.</summary>
+    /// <summary>The free bytes below which producers are rejected.</summary>
     /// <param name="total">Size of the disk in bytes.</param>
     public long MarkOf(long total) => Math.Min(FreeBytesMin, (long)(total / 100.0 * FreePercentMin));
 

@@ -7,7 +7,7 @@ using Akka.Event;
 
 namespace ActorBroker.Storage;
 
-/// <summary>Looks at intervals how much room is left on the disk with the data folder, and says in <see cref="NodeStorage.Space"/> whether producers may go on.</summary>
+/// <summary>Periodically measures the free space of the data disk, and publishes in <see cref="NodeStorage.Space"/> whether producers may write.</summary>
 /// <remarks>It also builds the reserves while there is room, and releases the one for deletions when the disk is full.</remarks>
 internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
 {
@@ -46,11 +46,11 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
         }
         catch (LogIOException)
         {
-            return;    // nothing is known; partitions say more when they write
+            return;    // partitions report the error when they write
         }
 
         var mark = _settings.MarkOf(total);
-        var enough = mark + (mark / 4);    // a little more than the mark, or it would go to and fro
+        var enough = mark + (mark / 4);    // hysteresis prevents flapping
         free = AdjustReserves(total, free, spare: mayReserve ? free - enough : 0);
         UpdateShortage(total, free, mark, enough);
         _storage.Space.OnMeasured(free, mark, _checkNow);

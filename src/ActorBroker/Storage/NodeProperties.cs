@@ -43,7 +43,7 @@ internal sealed record NodeProperties(NodeId Node, Guid? FolderId, int Format)
             + "or start with an empty data folder");
     }
 
-    /// <summary>As <see cref="Read"/>, for a folder that the node only looks at.</summary>
+    /// <summary>Like <see cref="Read"/>, for a folder that the node only inspects.</summary>
     /// <returns>Null also where the file is damaged or cannot be read.</returns>
     public static NodeProperties? TryRead(string folder)
     {

@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Storage;
 
-/// <summary>The node's disk and clock, and where things lie in its data folder. One per actor system.</summary>
+/// <summary>The node's disk, clock and data directory layout. One per actor system.</summary>
 /// <remarks>Any thread.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider clock) : IExtension
@@ -35,14 +35,14 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
     /// <summary>Persistence id of the metadata's replica.</summary>
     public const string MetadataId = "metadata";
 
-    /// <summary>In the persistence id of a partition: the topic's id follows. A new topic of the same name has nothing to do with the state of the old one.</summary>
+    /// <summary>Precedes the topic ID in a partition's persistence ID, so that a recreated topic does not inherit the old state.</summary>
     public const char TopicMark = '/';
 
     private const string PartitionIdPrefix = "partition:";
 
     public static string PersistenceIdOf(TopicPartition partition, Guid topicId) => $"{PartitionIdPrefix}{PartitionFolder.NameOf(partition)}{TopicMark}{topicId:N}";
 
-    /// <summary>Name of the folder, and id of the topic, of a partition's persistence id. Null: it is the metadata's.</summary>
+    /// <summary>Parses a partition's persistence ID into its folder name and topic ID. Returns null for the metadata's ID.</summary>
     public static (string Folder, Guid Topic)? PartitionOf(string persistenceId) =>
         persistenceId.StartsWith(PartitionIdPrefix, StringComparison.Ordinal) && persistenceId.LastIndexOf(TopicMark) is var mark and > 0
             ? (persistenceId[PartitionIdPrefix.Length..mark], Guid.ParseExact(persistenceId.AsSpan(mark + 1), "N"))
@@ -54,8 +54,8 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
             ? Path.Combine(PartitionsFolder, persistenceId[PartitionIdPrefix.Length..persistenceId.LastIndexOf(TopicMark)])
             : Path.Combine(DataFolder, persistenceId);
 
-    /// <summary>Makes room for the start on a full disk, and renames the folders of earlier versions. Before any of them is used.</summary>
-    /// <exception cref="Log.LogIOException">The disk refused.</exception>
+    /// <summary>Frees space for the start on a full disk, and renames the folders of earlier versions. Call it before using any folder.</summary>
+    /// <exception cref="Log.LogIOException">A disk operation failed.</exception>
     public void TakeOver()
     {
         const string MetadataBefore = OwnNames.ClusterMetadata + "-0";

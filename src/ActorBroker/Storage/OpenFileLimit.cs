@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace ActorBroker.Storage;
 
-/// <summary>How many files a node keeps open when nobody says.</summary>
+/// <summary>The default limit on a node's open files.</summary>
 internal static class OpenFileLimit
 {
-    /// <summary>Fewer would be opened and closed all the time.</summary>
+    /// <summary>The minimum. With fewer, files would be reopened constantly.</summary>
     public const int Least = 100;
 
-    /// <summary>Where the system does not tell its limit.</summary>
+    /// <summary>The default where the OS does not report its limit.</summary>
     private const int Usual = 4000;
 
     /// <summary>The runtime keeps two descriptors per assembly, so an idle node has about 210.</summary>

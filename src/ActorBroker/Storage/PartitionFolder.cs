@@ -5,14 +5,13 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Storage;
 
-/// <summary>What the folder of a partition is called: as the partition is. A topic with capital letters has a checksum of its name behind it
-/// (<c>Orders~2f0c8a51d3e6b794-0</c>), so that <c>Orders</c> and <c>orders</c> never share a folder, also where file systems ignore the case of names.</summary>
+/// <summary>Names a partition's folder after the partition. A topic name with capital letters gets a checksum suffix (<c>Orders~2f0c8a51d3e6b794-0</c>), so that <c>Orders</c> and <c>orders</c> differ on case-insensitive file systems.</summary>
 internal static class PartitionFolder
 {
-    /// <summary>What usual file systems take, in bytes.</summary>
+    /// <summary>The file name limit of common file systems, in bytes.</summary>
     private const int LengthMax = 255;
 
-    /// <summary>No topic has it in its name.</summary>
+    /// <summary>Not allowed in topic names.</summary>
     private const char Mark = '~';
 
     public static string NameOf(TopicPartition partition)
@@ -34,7 +33,7 @@ internal static class PartitionFolder
         return dash > 0 && int.TryParse(folderName.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1;
     }
 
-    /// <summary>The name for a folder that an earlier version made: it called all of them as the partition. Null when nothing changes.</summary>
+    /// <summary>The new name for a folder of an earlier version, which used no checksum. Null if it is unchanged.</summary>
     public static string? NewNameOf(string folderName)
     {
         if (folderName.Contains(Mark, StringComparison.Ordinal) || NumberOf(folderName) is not (>= 0 and var number))

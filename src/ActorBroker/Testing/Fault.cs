@@ -27,13 +27,13 @@ public sealed class Fault : IDisposable
     /// <summary>Number of requests affected so far.</summary>
     public int Felt => Math.Min(Volatile.Read(ref _felt), _times);
 
-    /// <summary>What becomes of the request instead.</summary>
+    /// <summary>Handles an affected request instead of the normal handler.</summary>
     internal Action<RequestHandler, PendingRequest, IRequest> Handle { get; }
 
     /// <summary>Removes the fault.</summary>
     public void Dispose() => Volatile.Write(ref _isOver, 1);
 
-    /// <summary>Whether it is this request's lot.</summary>
+    /// <summary>Whether the fault applies to this request, which is then counted.</summary>
     internal bool Takes(PendingRequest request, IRequest body) =>
         request.Header.Key == Kind && Volatile.Read(ref _isOver) == 0 && Volatile.Read(ref _felt) < _times && _concerns(request, body)
         && Interlocked.Increment(ref _felt) <= _times;
@@ -60,7 +60,7 @@ internal sealed class FaultList
         return null;
     }
 
-    /// <summary>Serves as this one does, but for requests that a fault takes.</summary>
+    /// <summary>Wraps a handler, so that matching faults intercept its requests.</summary>
     public RequestHandler Over(RequestHandler handler) => new FaultyHandler(handler, this);
 
     private sealed class FaultyHandler(RequestHandler handler, FaultList faults) : RequestHandler(handler.Key, handler.Min, handler.Max)

@@ -10,7 +10,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Testing;
 
-/// <summary>What a node holds, read past its front doors: neither faults nor lost leaders are in the way.</summary>
+/// <summary>Reads a node's data directly, bypassing listeners and injected faults.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class HeldData(ActorSystem system, PublishedImage image, PartitionDirectory directory)
 {
@@ -47,7 +47,7 @@ internal sealed class HeldData(ActorSystem system, PublishedImage image, Partiti
             var reply = await AskAsync(new Fetch(default, from, ReadBytes, 0, LeaderEpoch.None)).ConfigureAwait(false);
             if (reply is FetchRefused { Error: FetchError.OffsetOutOfRange } && await StartAsync().ConfigureAwait(false) is var start && start > from)
             {
-                from = start;    // retention was quicker
+                from = start;    // retention has deleted the start meanwhile
                 continue;
             }
 
@@ -91,7 +91,7 @@ internal sealed class HeldData(ActorSystem system, PublishedImage image, Partiti
         }
     }
 
-    /// <returns>Null: the node has kept nothing for any group yet.</returns>
+    /// <returns>Null if the node has no group state yet.</returns>
     private async Task<T?> AskGroupsAsync<T>(object question)
         where T : class, IReply
     {

@@ -1,11 +1,10 @@
 namespace ActorBroker.Testing;
 
-/// <summary>A clock from outside, which may stand until a test moves it (FakeTimeProvider). Its time of day is used as it is; what takes time goes on while it
-/// stands, since a node that waits for ever answers nobody, and is over at once when the clock is moved past it.</summary>
+/// <summary>Wraps a test's clock (FakeTimeProvider). The time of day is the test's. Elapsed time keeps running while that clock stands still, so that the node stays responsive, and jumps when the test advances it.</summary>
 /// <remarks>Any thread.</remarks>
 internal sealed class MovedClock : TimeProvider, IDisposable
 {
-    /// <summary>How soon after it was moved everybody is told. A clock that is moved calls back at once.</summary>
+    /// <summary>The period of the timer that detects a jump. Advancing the test's clock fires it at once.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly TimeProvider _given;
@@ -14,7 +13,7 @@ internal sealed class MovedClock : TimeProvider, IDisposable
     private TimeSpan _toldAt;
     private long _toldReal;
 
-    /// <param name="onMoved">Called when the clock has gone further than time has.</param>
+    /// <param name="onMoved">Called when the test's clock has advanced further than real time.</param>
     public MovedClock(TimeProvider given, Action onMoved)
     {
         _given = given;
@@ -29,7 +28,7 @@ internal sealed class MovedClock : TimeProvider, IDisposable
 
     public override DateTimeOffset GetUtcNow() => _given.GetUtcNow();
 
-    /// <summary>Since the last reading so much time has passed as either clock says, whichever says more.</summary>
+    /// <summary>Advances by the larger of the two clocks' elapsed times since the last reading.</summary>
     public override long GetTimestamp()
     {
         while (true)

@@ -28,10 +28,10 @@ public sealed class NodeFaults
         Table = RequestTable.Default().With(_faults.Over);
     }
 
-    /// <summary>What clients' requests are served by.</summary>
+    /// <summary>The request handlers, wrapped for fault injection.</summary>
     internal RequestTable Table { get; }
 
-    /// <summary>The node's partitions as clients are to see them.</summary>
+    /// <summary>The node's partitions as clients see them.</summary>
     internal PartitionDirectory Partitions { get; }
 
     /// <summary>Rejects requests of a kind with an error, without executing them.</summary>
@@ -105,7 +105,7 @@ public sealed class NodeFaults
         return lost;
     }
 
-    /// <summary>The cluster as clients are to see it.</summary>
+    /// <summary>The metadata as clients see it.</summary>
     internal IClusterMetadata Over(IClusterMetadata metadata) => _lost.Over(metadata);
 
     private Fault Add(ApiKey kind, int times, string? topic, string? clientId, Action<RequestHandler, PendingRequest, IRequest> handle)

@@ -5,12 +5,12 @@ using static ActorBroker.Messages.Delivery.DeliverySettingNames;
 
 namespace ActorBroker.Topics;
 
-/// <summary>How long the records of a topic wait, and how a retry topic deals with those that are handed back.</summary>
-/// <param name="DelayMs">Every record waits so long at least.</param>
-/// <param name="DelayMaxMs">No record may ask for more.</param>
-/// <param name="Delays">Before each attempt, as <see cref="RetryDelays"/> has them; empty: it is no retry topic.</param>
-/// <param name="Attempts">How often a record comes again; null: once for each delay.</param>
-/// <param name="Backoff">Each delay behind the last one is so many times the one before.</param>
+/// <summary>A topic's settings for delayed delivery and retries.</summary>
+/// <param name="DelayMs">The minimum delay of every record.</param>
+/// <param name="DelayMaxMs">The longest delay that a record may request.</param>
+/// <param name="Delays">The delay before each retry, in the format of <see cref="RetryDelays"/>. Empty unless this is a retry topic.</param>
+/// <param name="Attempts">The number of retries; null for one per delay.</param>
+/// <param name="Backoff">The multiplier for delays after the last listed one.</param>
 public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Delays, int? Attempts, double Backoff)
 {
     /// <summary>See <see cref="TopicSetting.Since"/>.</summary>
@@ -21,12 +21,12 @@ public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Dela
     private const int AttemptsMax = 1000;
     private const int BackoffMax = 100;
 
-    /// <summary>The longest delay is the usual retention, since a log is kept from its oldest waiting record on.</summary>
+    /// <summary>The maximum delay equals the default retention, because a log is retained from its oldest delayed record.</summary>
     public static readonly DeliverySettings Default = new(0, 7 * DayMs, "", null, 1);
 
     public bool IsRetry => Delays.Length > 0;
 
-    /// <summary>The delay in ms before each time that a record comes again.</summary>
+    /// <summary>The delay in ms before each retry.</summary>
     public long[] RetryDelaysMs()
     {
         var given = ParseDelays(Delays) ?? [];
@@ -39,7 +39,7 @@ public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Dela
         return all;
     }
 
-    /// <summary>Why these cannot be the defaults of all topics, nor the settings of the broker's own; null: they can.</summary>
+    /// <summary>Returns why these configs cannot be cluster defaults or apply to an internal topic, or null.</summary>
     internal static string? WhyNotForAll(ImmutableDictionary<string, string> configs) =>
         configs.Keys.Where(key => LinkNames.IsSetting(key) || (MakesWait(key) && (key, configs[key]) != (Delay, "0"))
                 || (key == TableNames.Enable && TableSettings.IsEnabledIn(configs)))
@@ -55,8 +55,8 @@ public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Dela
             Since = 9,
         });
 
-    /// <summary>What does not go together; null when all does.</summary>
-    /// <param name="configs">What the topic was given.</param>
+    /// <summary>Returns the conflict between the settings, or null.</summary>
+    /// <param name="configs">The topic's overrides.</param>
     internal string? WhatIsWrong(ImmutableDictionary<string, string> configs, bool isCompacted) =>
         DelayMs > DelayMaxMs ? $"{Delay}={DelayMs} is above {DelayMax}={DelayMaxMs}: lower the one, or raise the other."
         : ParseDelays(Delays)?.Max() > DelayMaxMs ? $"{RetryDelays}={Delays} has a delay above {DelayMax}={DelayMaxMs}: lower the one, or raise the other."
@@ -90,7 +90,7 @@ public sealed record DeliverySettings(long DelayMs, long DelayMaxMs, string Dela
         (settings, text) => DeliveryTimes.TryParseDuration(text, out var ms) && ms <= DelayLimitMs ? settings with { Delivery = apply(settings.Delivery, ms) } : null,
         settings => show(settings.Delivery).ToString(CultureInfo.InvariantCulture));
 
-    /// <returns>Null: it is no list of delays.</returns>
+    /// <returns>Null if the text is not a list of durations.</returns>
     private static long[]? ParseDelays(string text)
     {
         var delays = Array.ConvertAll(text.Split(',', AttemptsMax, StringSplitOptions.TrimEntries), each => DeliveryTimes.TryParseDuration(each, out var ms) ? ms : -1);

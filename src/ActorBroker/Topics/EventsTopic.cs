@@ -2,13 +2,13 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Topics;
 
-/// <summary>How <see cref="TopicNames.ClusterEvents"/> is made. People can change it as with any topic.</summary>
+/// <summary>The initial configuration of <see cref="TopicNames.ClusterEvents"/>. Operators can change it as for any topic.</summary>
 internal static class EventsTopic
 {
-    /// <summary>It is not made on a disk with less room: a change of the metadata that finds none stops the node's controller.</summary>
+    /// <summary>The topic is not created with less free space, because a metadata write on a full disk stops the controller.</summary>
     public const long FreeBytesMin = 64 * ByteSizes.MiB;
 
-    /// <summary>A week, or 32 MiB; and only what every version of a node knows.</summary>
+    /// <summary>Retains a week or 32 MiB. Uses only settings that every node version knows.</summary>
     public static readonly ImmutableDictionary<string, string> Configs = ImmutableDictionary<string, string>.Empty
         .Add("cleanup.policy", "delete")
         .Add("retention.ms", "604800000")

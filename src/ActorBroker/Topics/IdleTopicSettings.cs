@@ -2,8 +2,7 @@ using System.Globalization;
 
 namespace ActorBroker.Topics;
 
-/// <summary>Settings of Kafka's topics that change nothing here. Tools and scripts give them to every topic: they are taken, and told again, where what they ask
-/// for is what is done anyway.</summary>
+/// <summary>Kafka topic settings that have no effect here. Tools set them routinely, so they are accepted and reported back unless they conflict with the broker's behaviour.</summary>
 internal static class IdleTopicSettings
 {
     public static IEnumerable<TopicSetting> All() =>
@@ -30,7 +29,7 @@ internal static class IdleTopicSettings
             + "An operator can force it for one partition (kafka-leader-election --election-type unclean)."),
     ];
 
-    /// <param name="min">Of a number.</param>
+    /// <param name="min">The minimum of a numeric setting.</param>
     private static TopicSetting Any(string name, TopicSettingType type, string value, long min, string documentation) => new(
         name,
         type,
@@ -46,6 +45,6 @@ internal static class IdleTopicSettings
         ? bool.TryParse(text, out _)
         : long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) && number >= min;
 
-    /// <summary>Of Kafka's versions, with or without the step on the way to it: 3.0-IV1.</summary>
+    /// <summary>Accepts Kafka versions from 0.11, with or without a suffix as in 3.0-IV1.</summary>
     private static bool HasRecordFormat(string version) => Version.TryParse(version.Split("-IV")[0], out var number) && number >= new Version(0, 11);
 }

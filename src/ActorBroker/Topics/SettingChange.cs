@@ -8,24 +8,24 @@ public enum SettingOperation : sbyte
 {
     Set = 0,
 
-    /// <summary>Back to the default; nothing where it was never set.</summary>
+    /// <summary>Resets the setting to its default.</summary>
     Delete = 1,
 
-    /// <summary>Put what a list lacks at its end.</summary>
+    /// <summary>Appends the items that a list does not have yet.</summary>
     Append = 2,
 
-    /// <summary>Take out what a list has.</summary>
+    /// <summary>Removes items from a list.</summary>
     Subtract = 3,
 }
 
 /// <summary>A change of one setting of a topic.</summary>
-/// <param name="Value">Of lists, with commas between; null for <see cref="SettingOperation.Delete"/> alone.</param>
+/// <param name="Value">Lists are comma-separated. Null only for <see cref="SettingOperation.Delete"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SettingChange(string Name, SettingOperation Operation, string? Value)
 {
-    /// <summary>What was given, after changes in their order. It may hold names and values that cannot be used: see <see cref="TopicSettings.Validate"/>.</summary>
-    /// <param name="defaults">Lists that were never given begin with what is in force.</param>
-    /// <returns>What is wrong; null when nothing is.</returns>
+    /// <summary>Applies changes in order to a topic's overrides. Check the result with <see cref="TopicSettings.Validate"/>.</summary>
+    /// <param name="defaults">Supplies the initial value of a list that has no override.</param>
+    /// <returns>An error message, or null.</returns>
     public static string? Apply(
         ImmutableDictionary<string, string> before, IEnumerable<SettingChange> changes, TopicSettings defaults, out ImmutableDictionary<string, string> after)
     {

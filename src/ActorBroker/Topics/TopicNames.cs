@@ -1,6 +1,6 @@
 namespace ActorBroker.Topics;
 
-/// <summary>What a topic may be called. A name becomes part of a folder's name, so this is also what keeps files in their place.</summary>
+/// <summary>Topic name rules. Names become part of folder names, so these rules also prevent path traversal.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class TopicNames
 {
@@ -8,19 +8,19 @@ public static class TopicNames
 
     public const string ConsumerOffsets = "__consumer_offsets";
 
-    /// <summary>Kafka's clients know it as the broker's own.</summary>
+    /// <summary>Kafka clients recognize this name as internal.</summary>
     public const string TransactionState = "__transaction_state";
 
-    /// <summary>The metadata log, as Kafka's clients know it: no topic.</summary>
+    /// <summary>Kafka's name for the metadata log, which is not a topic.</summary>
     public const string ClusterMetadata = OwnNames.ClusterMetadata;
 
-    /// <summary>What has happened in the cluster, and why. Unlike the broker's other topics it is not compacted: its oldest records go.</summary>
+    /// <summary>The cluster's event history. Unlike the other internal topics, it uses retention instead of compaction.</summary>
     public const string ClusterEvents = Messages.CausalEvent.Topic;
 
-    /// <summary>What is wrong with the name; null when nothing is.</summary>
+    /// <summary>Returns why the name is invalid, or null.</summary>
     public static string? Validate(string? name) => TopicNameRule.ProblemWith(name);
 
-    /// <summary>For a message about what somebody has sent, which may be anything.</summary>
+    /// <summary>Truncates client input for an error message.</summary>
     internal static string Shorten(string? text) => Words.Cut(text ?? "", LengthMax);
 
     /// <summary>The name among others that differs only in <c>.</c> and <c>_</c>; null for none. Metrics write both as <c>_</c>.</summary>
@@ -36,9 +36,9 @@ public static class TopicNames
         return others.FirstOrDefault(other => other.Length == name.Length && other != name && other.Replace('.', '_') == form);
     }
 
-    /// <summary>True for what the broker keeps for itself: clients may not make such a topic, nor write to it.</summary>
+    /// <summary>Whether the topic is internal. Clients can neither create nor write to such topics.</summary>
     public static bool IsInternal(string name) => name is ConsumerOffsets or ClusterMetadata or TransactionState or ClusterEvents;
 
-    /// <summary>The <c>cleanup.policy</c> of one of the broker's own topics, whatever anybody has set.</summary>
+    /// <summary>The fixed <c>cleanup.policy</c> of an internal topic.</summary>
     internal static string CleanupPolicyOf(string ownTopic) => ownTopic == ClusterEvents ? "delete" : "compact";
 }

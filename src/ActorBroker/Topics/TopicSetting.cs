@@ -6,7 +6,7 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Topics;
 
-/// <summary>Type numbers of the protocol's DescribeConfigs answer.</summary>
+/// <summary>The config types of the DescribeConfigs response.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum TopicSettingType : sbyte
 {
@@ -19,9 +19,9 @@ public enum TopicSettingType : sbyte
 }
 
 /// <summary>One topic setting under its Kafka name.</summary>
-/// <param name="Rule">What a value must be, for people.</param>
+/// <param name="Rule">Describes the valid values, for error messages.</param>
 /// <param name="Apply">The settings with this value; null when it cannot be used.</param>
-/// <param name="Show">The value in force.</param>
+/// <param name="Show">Formats the effective value.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicSetting(
     string Name, TopicSettingType Type, string Rule, string Documentation, Func<TopicSettings, string, TopicSettings?> Apply, Func<TopicSettings, string> Show)
@@ -39,10 +39,10 @@ public sealed record TopicSetting(
     /// <summary>It has no effect, whatever its value: see <see cref="IdleTopicSettings"/>.</summary>
     public bool IsIdle { get; init; }
 
-    /// <summary>The first version of the metadata's events (MetadataState.EventsVersion) whose nodes know it: nobody can set it while there are older ones. 0: all do.</summary>
+    /// <summary>The first metadata version (MetadataState.EventsVersion) that knows the setting; 0 for all. It cannot be set while the cluster has older nodes.</summary>
     public int Since { get; init; }
 
-    /// <summary>What Kafka calls the default of all topics; null: there is none.</summary>
+    /// <summary>Kafka's broker setting for this default, or null.</summary>
     public string? BrokerName => Name switch
     {
         ShareSettingNames.AcceptsDeadLetters => null,
@@ -62,13 +62,13 @@ public sealed record TopicSetting(
         _ => $"log.{Name}",
     };
 
-    /// <summary>The value that a topic has, for people.</summary>
-    /// <param name="configs">What the topic was given.</param>
-    /// <param name="inForce">The defaults with it.</param>
+    /// <summary>A topic's value, as DescribeConfigs reports it.</summary>
+    /// <param name="configs">The topic's overrides.</param>
+    /// <param name="inForce">The effective settings.</param>
     public string ValueOf(ImmutableDictionary<string, string> configs, TopicSettings inForce)
     {
         ArgumentNullException.ThrowIfNull(configs);
-        return configs.TryGetValue(Name, out var given) && Apply(inForce, given) is not null ? given : Show(inForce);    // tools compare what they read with what they gave
+        return configs.TryGetValue(Name, out var given) && Apply(inForce, given) is not null ? given : Show(inForce);    // tools expect to read back exactly what they set
     }
 
     /// <summary>The ranges are Kafka's. A value beyond what the log supports acts as the nearest one that it does.</summary>
@@ -202,7 +202,7 @@ public sealed record TopicSetting(
             settings => show(settings).ToString(CultureInfo.InvariantCulture));
     }
 
-    /// <summary>A hundred years and more are «for ever», for which clients give the largest number.</summary>
+    /// <summary>A hundred years or more means forever, for which clients send the maximum value.</summary>
     private static TopicSetting Milliseconds(string name, long min, string documentation, Func<TopicSettings, long, TopicSettings> apply, Func<TopicSettings, long> show) => Number(
         name, TopicSettingType.Long, min, long.MaxValue, documentation,
         (settings, value) => apply(settings, Math.Min(value, MillisecondsMax)), settings => show(settings) is var value && value >= MillisecondsMax ? long.MaxValue : value);

@@ -13,15 +13,15 @@ public enum FlushPolicy
     /// <summary>At the latest an interval after it was appended.</summary>
     Interval,
 
-    /// <summary>Before the produce request is answered; all that wait share one flush.</summary>
+    /// <summary>Before the produce request is acknowledged. Waiting producers share one flush.</summary>
     BeforeAck,
 }
 
-/// <summary>What happens to old records. Both: what is superseded goes at once, and what is too old as well.</summary>
+/// <summary>How old records are removed. With both flags, compaction and retention both apply.</summary>
 [Flags]
 public enum CleanupPolicy
 {
-    /// <summary>Whole segments go when they are too old or too many.</summary>
+    /// <summary>Whole segments are deleted by age or size.</summary>
     Delete = 1,
 
     /// <summary>The last record of each key stays.</summary>
@@ -54,27 +54,27 @@ public sealed record TopicSettings(
 
     public CleanupPolicy CleanupPolicy { get; init; } = CleanupPolicy.Delete;
 
-    /// <summary><see cref="RetentionAge"/>, where old records are deleted at all.</summary>
+    /// <summary><see cref="RetentionAge"/>, or null if retention does not apply.</summary>
     public TimeSpan? AgeMax => (CleanupPolicy & CleanupPolicy.Delete) != 0 && !Link.IsLinked ? RetentionAge : null;
 
-    /// <summary><see cref="RetentionBytes"/>, where old records are deleted at all.</summary>
+    /// <summary><see cref="RetentionBytes"/>, or null if retention does not apply.</summary>
     public long? BytesMax => (CleanupPolicy & CleanupPolicy.Delete) != 0 && !Link.IsLinked ? RetentionBytes : null;
 
     public bool IsCompacted => (CleanupPolicy & CleanupPolicy.Compact) != 0;
 
-    /// <summary>Compacted: a tombstone (a record without a value) can be read for so long after everything before it was compacted.</summary>
+    /// <summary>How long a tombstone stays readable after the records before it were compacted (delete.retention.ms).</summary>
     public TimeSpan TombstoneRetention { get; init; } = TimeSpan.FromDays(1);
 
-    /// <summary>Compacted: a record is not superseded before it is so old.</summary>
+    /// <summary>The minimum age of a record before compaction removes it.</summary>
     public TimeSpan CompactionLagMin { get; init; } = TimeSpan.Zero;
 
-    /// <summary>Compacted: a record that is superseded is gone when it is so old, even if little else is; null: that can wait.</summary>
+    /// <summary>Superseded records of this age are compacted regardless of the dirty ratio; null for no limit.</summary>
     public TimeSpan? CompactionLagMax { get; init; }
 
-    /// <summary>Compacted: from this part of the log on that was not compacted yet, 0 to 1, it is worth the work.</summary>
+    /// <summary>The uncompacted fraction of the log, 0 to 1, that triggers compaction.</summary>
     public double DirtyRatioMin { get; init; } = 0.5;
 
-    /// <summary>What batches are compressed with when they are taken; null: as their producer did.</summary>
+    /// <summary>The codec of stored batches; null keeps the producer's.</summary>
     public CompressionCodec? Compression { get; init; }
 
     public int GzipLevel { get; init; } = PayloadCodec.GzipLevelUsual;
@@ -83,7 +83,7 @@ public sealed record TopicSettings(
 
     public int ZstdLevel { get; init; } = PayloadCodec.ZstdLevelUsual;
 
-    /// <summary>Of <see cref="Compression"/>.</summary>
+    /// <summary>The level for <see cref="Compression"/>.</summary>
     public int CompressionLevel => Compression switch
     {
         CompressionCodec.Gzip => GzipLevel,
@@ -92,10 +92,10 @@ public sealed record TopicSettings(
         _ => 0,
     };
 
-    /// <summary>Replicas that give at a limited rate when they move, see <see cref="ReplicaList"/>.</summary>
+    /// <summary>Replicas whose outgoing reassignment traffic is throttled; see <see cref="ReplicaList"/>.</summary>
     public string ThrottledLeaders { get; init; } = "";
 
-    /// <summary>Replicas that are copied at a limited rate, see <see cref="ReplicaList"/>.</summary>
+    /// <summary>Replicas whose incoming reassignment traffic is throttled; see <see cref="ReplicaList"/>.</summary>
     public string ThrottledFollowers { get; init; } = "";
 
     public DeliverySettings Delivery { get; init; } = DeliverySettings.Default;
@@ -136,13 +136,13 @@ public sealed record TopicSettings(
         return (settings.Validate(named) ?? DeliverySettings.WhyNotForAll(named)) is { } wrong ? throw new SettingsException("broker.log.defaults", $"broker.log.defaults: {wrong}") : settings.With(named);
     }
 
-    /// <summary>These settings with what a topic was given in place of the defaults.</summary>
-    /// <param name="configs">Checked when they were given, see <see cref="Validate"/>. Another version may have taken what this one cannot use: it has its default.</param>
+    /// <summary>Applies a topic's overrides to these settings.</summary>
+    /// <param name="configs">Already checked by <see cref="Validate"/>. A value that only another version accepts is ignored.</param>
     public TopicSettings With(ImmutableDictionary<string, string> configs)
     {
         ArgumentNullException.ThrowIfNull(configs);
         var settings = this;
-        foreach (var (name, value) in configs.OrderBy(config => config.Key, StringComparer.Ordinal))    // on all nodes the same: flush.policy counts more than flush.ms
+        foreach (var (name, value) in configs.OrderBy(config => config.Key, StringComparer.Ordinal))    // a fixed order, in which flush.policy overrides flush.ms
         {
             if (TopicSetting.All.TryGetValue(name, out var setting) && setting.Apply(settings, value) is { } changed)
             {
@@ -153,7 +153,7 @@ public sealed record TopicSettings(
         return settings;
     }
 
-    /// <summary>What is wrong with the settings that a client gives a topic; null when nothing is.</summary>
+    /// <summary>Returns why a topic's overrides are invalid, or null.</summary>
     public string? Validate(ImmutableDictionary<string, string> configs)
     {
         ArgumentNullException.ThrowIfNull(configs);
@@ -179,7 +179,7 @@ public sealed record TopicSettings(
             : $"{least.Name}={least.ValueOf(configs, all)} cannot be used with {most.Name}={most.ValueOf(configs, all)}: the minimum must not exceed the maximum.";
     }
 
-    /// <summary>A segment can be compacted when the next one has begun, which therefore does not wait longer than compaction may.</summary>
+    /// <summary>Only closed segments are compacted, so a compacted topic rolls within its maximum compaction lag.</summary>
     public LogSettings ToLogSettings() => new(SegmentBytes, IsCompacted && CompactionLagMax < SegmentAge ? CompactionLagMax.Value : SegmentAge, IndexIntervalBytes, BatchBytesMax, ProducerExpiry)
     {
         IndexBytesMax = IndexBytesMax,
@@ -187,7 +187,7 @@ public sealed record TopicSettings(
         SmallLogBytes = 64 * ByteSizes.KiB,
     };
 
-    /// <summary>What a topic is given so that it has these settings whatever the defaults of its cluster are.</summary>
+    /// <summary>The overrides that pin these settings regardless of the cluster defaults.</summary>
     public ImmutableDictionary<string, string> AsConfigs() => TopicSetting.All.Values
         .Where(setting => setting is { BrokerName: not null, IsIdle: false } && setting.Apply(this, setting.Show(this)) is not null)
         .ToImmutableDictionary(setting => setting.Name, setting => setting.Show(this));

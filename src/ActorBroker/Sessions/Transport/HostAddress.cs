@@ -5,13 +5,13 @@ using ActorBroker.Cluster;
 
 namespace ActorBroker.Sessions.Transport;
 
-/// <summary>Addresses that are good for listening, and what others can dial instead.</summary>
+/// <summary>Classifies bind addresses, and finds an address that others can connect to.</summary>
 internal static class HostAddress
 {
-    /// <summary>Whether it stands for all addresses of a machine: <c>0.0.0.0</c>, <c>::</c>, <c>*</c>.</summary>
+    /// <summary>Whether it is a wildcard address: <c>0.0.0.0</c>, <c>::</c> or <c>*</c>.</summary>
     public static bool IsAny(string host) => host == "*" || (IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.IPv6Any) || (address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).Equals(IPAddress.Any)));
 
-    /// <summary>Whether only this machine reaches it.</summary>
+    /// <summary>Whether it is a loopback address.</summary>
     public static bool IsLocal(string host) => host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
     /// <summary>Whether it can be the address of one machine: a name or an address, without port, scheme or brackets.</summary>
@@ -21,13 +21,13 @@ internal static class HostAddress
     /// <summary>The host itself, or for all addresses this machine's name.</summary>
     public static string Dialable(string host) => IsAny(host) ? OfThisMachine() : host;
 
-    /// <summary>Host and port as people write them, an IPv6 address in brackets.</summary>
+    /// <summary>Formats host:port, with an IPv6 address in brackets.</summary>
     public static string Text(string host, int port) => new ListenerAddress("", host, port).ToString();
 
-    /// <summary>Multicast, broadcast and what is reserved (RFC 6890): no connection leads there.</summary>
+    /// <summary>Multicast, broadcast and reserved addresses (RFC 6890), which accept no connections.</summary>
     private static bool IsOfMany(IPAddress address) => address.IsIPv6Multicast || (address.AddressFamily == AddressFamily.InterNetwork && address.GetAddressBytes()[0] is 0 or >= 224);
 
-    /// <summary>Its name when that leads somewhere, else the first address that is not only its own.</summary>
+    /// <summary>The machine's name if it resolves, otherwise its first non-loopback address.</summary>
     private static string OfThisMachine()
     {
         var name = Dns.GetHostName();
@@ -40,7 +40,7 @@ internal static class HostAddress
         }
         catch (SocketException)
         {
-            // Nobody knows the name.
+            // The name does not resolve.
         }
 
         var addresses = NetworkInterface.GetAllNetworkInterfaces()

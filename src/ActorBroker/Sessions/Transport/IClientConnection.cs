@@ -2,20 +2,19 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ActorBroker.Sessions.Transport;
 
-/// <summary>What <see cref="IClientConnection.Receive"/> found beside bytes.</summary>
+/// <summary>The special results of <see cref="IClientConnection.Receive"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReceiveOutcome
 {
-    /// <summary>There is nothing now.</summary>
+    /// <summary>No bytes are available now.</summary>
     public const int Nothing = 0;
 
-    /// <summary>Nothing will come any more: the client has closed its side, or the connection is lost.</summary>
+    /// <summary>The client has closed its side, or the connection is lost.</summary>
     public const int End = -1;
 }
 
-/// <summary>The bytes to and from one client. One wait and one send may be under way at a time. A connection that is lost is an outcome, not an
-/// exception: clients that come and go must cost little.</summary>
-/// <remarks>Owned by one session. The seam behind which a simulation puts its own network.</remarks>
+/// <summary>The byte stream of one client. One wait and one send may be in progress at a time. A lost connection is a result, not an exception, so that connection churn is cheap.</summary>
+/// <remarks>Owned by one session. The simulation substitutes its own implementation.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientConnection : IDisposable
 {
@@ -25,28 +24,28 @@ public interface IClientConnection : IDisposable
     /// <summary>The same without the port.</summary>
     string Address { get; }
 
-    /// <summary>Bytes of answers that the client has taken, or its system for it; rises while a long answer is being sent.</summary>
+    /// <summary>The response bytes that the client's side has accepted. It also rises during a long send.</summary>
     long BytesTaken { get; }
 
     /// <summary>Why the connection was lost; null as long as that is not known.</summary>
     string? Loss { get; }
 
-    /// <summary>Why there never was a connection that could be used; null: there is one, or nobody refused it.</summary>
+    /// <summary>Why the connection was rejected before it became usable, or null.</summary>
     string? Refusal => null;
 
-    /// <summary>That the client has shown, and that was found to be good; null: none. Known as soon as something was received.</summary>
+    /// <summary>The client's validated certificate, or null. Available after the first receive.</summary>
     X509Certificate2? Certificate => null;
 
-    /// <summary>Done when there may be something to receive, if only the end. Ends without an exception when this is disposed, too.</summary>
+    /// <summary>Completes when data or the end of the stream may be available. Disposal completes it without an exception.</summary>
     ValueTask WaitAsync();
 
-    /// <summary>Receives what is there and does not wait.</summary>
+    /// <summary>Reads the available bytes without waiting.</summary>
     /// <param name="buffer">Not empty.</param>
-    /// <returns>So many bytes, or a <see cref="ReceiveOutcome"/>.</returns>
+    /// <returns>The number of bytes, or a <see cref="ReceiveOutcome"/>.</returns>
     int Receive(Span<byte> buffer);
 
     /// <summary>Sends all segments, in order. The memory must stay untouched until the task is done.</summary>
-    /// <returns>False when the connection is lost; what of the segments was sent is not known then.</returns>
+    /// <returns>False if the connection is lost, in which case any part may have been sent.</returns>
     ValueTask<bool> SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments);
 }
 
@@ -54,7 +53,7 @@ public interface IClientConnection : IDisposable
 [EditorBrowsable(EditorBrowsableState.Never)]
 public interface IClientListener : IDisposable
 {
-    /// <summary>Of the <see cref="ListenerSettings"/>.</summary>
+    /// <summary>The name in the <see cref="ListenerSettings"/>.</summary>
     string Name { get; }
 
     /// <summary>Waits for the next client.</summary>

@@ -8,10 +8,10 @@ namespace ActorBroker.Sessions.Transport;
 /// <summary>A client on a TCP socket.</summary>
 internal sealed class SocketConnection : IClientConnection
 {
-    /// <summary>So much is given to the system at a time. Where it does not tell what the client has taken, less: then the end of each part does.</summary>
+    /// <summary>The size of one send. It is smaller where the OS does not report acknowledged bytes, because completed sends then measure the progress.</summary>
     private static readonly int BytesAtATime = OperatingSystem.IsLinux() ? 4 * ByteSizes.MiB : 256 * ByteSizes.KiB;
 
-    /// <summary>Segments up to this size are put together: to line one up for the system costs more than to copy it.</summary>
+    /// <summary>Segments up to this size are coalesced, because copying them is cheaper than a vectored send.</summary>
     private const int CopiedBytesMax = 2 * ByteSizes.KiB;
 
     private const int CopiesBytes = 32 * ByteSizes.KiB;
@@ -59,7 +59,7 @@ internal sealed class SocketConnection : IClientConnection
             return ReceiveOutcome.Nothing;
         }
 
-        // The system tells of a failure once, and the wait may have heard of it.
+        // The OS reports an error only once, and the wait may have consumed it.
         IsLost(error == SocketError.Success ? _wait.SocketError : error);
         return ReceiveOutcome.End;
     }
@@ -161,8 +161,8 @@ internal sealed class SocketConnection : IClientConnection
         return sent;
     }
 
-    /// <summary>Lines up what is sent at a time.</summary>
-    /// <param name="copies">Takes the small segments.</param>
+    /// <summary>Collects the segments for one send.</summary>
+    /// <param name="copies">The buffer into which small segments are coalesced.</param>
     /// <returns>Where the rest begins.</returns>
     private (int Next, int Offset) Collect(IReadOnlyList<ReadOnlyMemory<byte>> segments, int next, int offset, byte[] copies)
     {

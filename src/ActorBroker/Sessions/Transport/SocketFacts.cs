@@ -4,25 +4,25 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Sessions.Transport;
 
-/// <summary>What a TCP socket tells of its other end.</summary>
+/// <summary>Reads the remote address and the send progress of a TCP socket.</summary>
 internal static class SocketFacts
 {
-    /// <summary>Where tcpi_bytes_acked stands in struct tcp_info of Linux (include/uapi/linux/tcp.h).</summary>
+    /// <summary>The offset of tcpi_bytes_acked in Linux's struct tcp_info (include/uapi/linux/tcp.h).</summary>
     private const int BytesAckedAt = 120;
 
     private const int ProtocolTcp = 6;
     private const int TcpInfo = 11;
 
-    /// <summary>Its address, and the same with its port.</summary>
+    /// <summary>The remote address, without and with its port.</summary>
     public static (string Address, string Client) NamesOf(Socket socket)
     {
         var client = socket.RemoteEndPoint as IPEndPoint;
-        var ip = client?.Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : client?.Address;    // one client, whatever was listened on
+        var ip = client?.Address is { IsIPv4MappedToIPv6: true } mapped ? mapped.MapToIPv4() : client?.Address;    // the same address on IPv4 and dual-mode listeners
         var address = ip?.ToString() ?? "unknown";
         return (address, client is null ? address : HostAddress.Text(address, client.Port));
     }
 
-    /// <summary>Bytes that its system has confirmed; null when this system does not tell.</summary>
+    /// <summary>The bytes that the remote TCP stack has acknowledged, or null if the OS does not report them.</summary>
     public static long? BytesAcknowledged(Socket socket)
     {
         if (!OperatingSystem.IsLinux())

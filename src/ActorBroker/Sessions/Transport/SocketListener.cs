@@ -36,8 +36,8 @@ internal sealed class SocketListener : IClientListener
 
     public int AdvertisedPort { get; }
 
-    /// <summary>Takes the port. Clients are refused until <see cref="Listen"/>: they try another node, and do not wait for this one to start.</summary>
-    /// <param name="certificates">The node's; where TLS is spoken.</param>
+    /// <summary>Binds the port. Connections are refused until <see cref="Listen"/>, so that clients try another node instead of waiting.</summary>
+    /// <param name="certificates">Required for a TLS listener.</param>
     /// <returns>One for each address that the host's name has: clients may try any of them.</returns>
     /// <exception cref="NodeStartException">The address is unknown, in use, or not allowed.</exception>
     public static IReadOnlyList<SocketListener> Bind(ListenerSettings settings, NodeCertificates? certificates = null)
@@ -89,7 +89,7 @@ internal sealed class SocketListener : IClientListener
 
     public void Dispose() => _socket.Dispose();
 
-    /// <summary>Apart, so that a node without TLS does not load it.</summary>
+    /// <summary>A separate method, so that a node without TLS does not load the TLS assemblies.</summary>
     private TlsConnection WithTls(SocketConnection socket) =>
         new(socket, (stream, end) => _certificates!.AcceptAsync(stream, _settings.Certificates, end), TimeProvider.System);
 
@@ -102,7 +102,7 @@ internal sealed class SocketListener : IClientListener
         {
             if (address.AddressFamily == AddressFamily.InterNetworkV6)
             {
-                socket.DualMode = address.Equals(IPAddress.IPv6Any);    // also clients that only know IPv4
+                socket.DualMode = address.Equals(IPAddress.IPv6Any);    // also accept IPv4 clients
             }
 
             socket.Bind(new IPEndPoint(address, port));

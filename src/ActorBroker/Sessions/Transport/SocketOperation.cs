@@ -4,21 +4,20 @@ using System.Threading.Tasks.Sources;
 
 namespace ActorBroker.Sessions.Transport;
 
-/// <summary>One receive or send at a time on a socket. A failure is its result: the base library's own methods that return tasks throw it, which
-/// takes ten times as long as the operation.</summary>
-/// <remarks>Owner: the connection. Awaited by one at a time, on the thread on which the system tells of the end.</remarks>
+/// <summary>One socket receive or send at a time. It returns errors as results: .NET's task-based methods throw them, which takes ten times as long as the operation.</summary>
+/// <remarks>Owner: the connection. It has one awaiter at a time, which continues on the completing thread.</remarks>
 internal sealed class SocketOperation() : SocketAsyncEventArgs(true), IValueTaskSource, IValueTaskSource<SocketError>
 {
     private ManualResetValueTaskSourceCore<SocketError> _done;
 
-    /// <summary>Done when there is something to receive, if only an error or the end. Receives nothing.</summary>
+    /// <summary>Completes when data, an error or the end of the stream is available. Consumes nothing.</summary>
     public ValueTask WaitAsync(Socket socket)
     {
         _done.Reset();
-        return socket.ReceiveAsync(this) ? new ValueTask(this, _done.Version) : ValueTask.CompletedTask;    // a receive of no bytes only looks
+        return socket.ReceiveAsync(this) ? new ValueTask(this, _done.Version) : ValueTask.CompletedTask;    // a zero-byte receive only waits
     }
 
-    /// <summary>Done when all of it is sent.</summary>
+    /// <summary>Completes when all bytes are sent.</summary>
     public ValueTask<SocketError> SendAsync(Socket socket, ReadOnlyMemory<byte> bytes)
     {
         BufferList = null;
@@ -26,7 +25,7 @@ internal sealed class SocketOperation() : SocketAsyncEventArgs(true), IValueTask
         return SendAsync(socket);
     }
 
-    /// <summary>Done when all of it is sent.</summary>
+    /// <summary>Completes when all parts are sent.</summary>
     public ValueTask<SocketError> SendAsync(Socket socket, List<ArraySegment<byte>> parts)
     {
         SetBuffer(default(Memory<byte>));

@@ -6,8 +6,8 @@ using ActorBroker.Security.Tls;
 
 namespace ActorBroker.Sessions.Transport;
 
-/// <summary>TCP to the Kafka listeners of other nodes, with TLS where they speak it.</summary>
-/// <param name="certificates">This node's; null: it cannot speak TLS.</param>
+/// <summary>Connects to the Kafka listeners of other nodes over TCP or TLS.</summary>
+/// <param name="certificates">Null if this node cannot use TLS.</param>
 internal sealed class SocketPeerNetwork(NodeCertificates? certificates = null) : IPeerNetwork
 {
     public async Task<IPeerConnection> ConnectAsync(PeerPlace place, CancellationToken end)
@@ -54,10 +54,10 @@ internal sealed class SocketPeerNetwork(NodeCertificates? certificates = null) :
 
     private sealed class Connection(IClientConnection socket) : IPeerConnection
     {
-        /// <summary>Answers say that something has arrived, and little else.</summary>
+        /// <summary>Peer responses are little more than acknowledgements.</summary>
         private const int AnswerBytesMax = 4 * ByteSizes.KiB;
 
-        /// <summary>The system copies more than this on another thread than that of the link, which others need.</summary>
+        /// <summary>Larger frames are sent from the thread pool, so that the kernel's copy does not hold up the link's thread.</summary>
         private const int BytesInPlace = 64 * ByteSizes.KiB;
 
         private readonly byte[] _received = new byte[FrameReader.LengthBytes + AnswerBytesMax];
@@ -82,7 +82,7 @@ internal sealed class SocketPeerNetwork(NodeCertificates? certificates = null) :
             }
             catch (ObjectDisposedException)
             {
-                // Given up meanwhile.
+                // The connection was closed meanwhile.
             }
 
             throw Lost();
@@ -129,7 +129,7 @@ internal sealed class SocketPeerNetwork(NodeCertificates? certificates = null) :
             return bytes > BytesInPlace;
         }
 
-        /// <summary>There is room for any answer behind the beginning of one.</summary>
+        /// <summary>Compacts the buffer first, so that any partial response can be completed.</summary>
         private async Task ReceiveMoreAsync()
         {
             _received.AsSpan(_start, _end - _start).CopyTo(_received);
