@@ -37,22 +37,22 @@ internal static class RescueCommand
 
         if (await rescue.FindAliveAsync().ConfigureAwait(false) is { } alive)
         {
-            throw new NodeStartException($"nothing is done: node {alive} answers, so it is not lost. Stop it, or do without this");
+            throw new NodeStartException($"nothing was changed: node {alive} is reachable, so it is not lost. Stop it, or do not force a new quorum");
         }
 
         if (!isSure)
         {
-            await output.WriteAsync("Type yes to do it: ").ConfigureAwait(false);
+            await output.WriteAsync("Type yes to continue: ").ConfigureAwait(false);
             await output.FlushAsync().ConfigureAwait(false);
             if (Console.In.ReadLine()?.Trim() != "yes")
             {
-                await errors.WriteLineAsync("nothing is done (--yes does not ask)").ConfigureAwait(false);
+                await errors.WriteLineAsync("nothing was changed (--yes skips the confirmation)").ConfigureAwait(false);
                 return 1;
             }
         }
 
         rescue.CarryOut();
-        await output.WriteLineAsync("Done. Start this node first, as always, then the others.").ConfigureAwait(false);
+        await output.WriteLineAsync("Done. Start this node normally, and then the other remaining nodes.").ConfigureAwait(false);
         return 0;
     }
 }

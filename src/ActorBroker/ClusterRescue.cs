@@ -61,7 +61,7 @@ public sealed class ClusterRescue : IDisposable
                 : _lost.Any(node => node.IsGivenUp) ? "some of them were removed earlier: those losses were reported then, and are no longer in the metadata; nothing more is lost"
                 : "every partition has most of its replicas elsewhere: no records are lost",
             .. _left.Length == 0 ? Array.Empty<string>()
-                : [$"node{(_left.Length == 1 ? "" : "s")} {Names(_left)} follow{(_left.Length == 1 ? "s" : "")} when started after this one. If the metadata there ends at a higher offset, do this there instead"],
+                : [$"node{(_left.Length == 1 ? "" : "s")} {Names(_left)} follow{(_left.Length == 1 ? "s" : "")} when started after this one. If the metadata there ends at a higher offset, run this command there instead"],
             "the lost nodes can come back only with empty data folders",
         ];
     }
@@ -161,7 +161,7 @@ public sealed class ClusterRescue : IDisposable
         }
         catch (LogIOException refused)
         {
-            throw new NodeStartException($"the metadata in {_data.Path} cannot be written: {refused.Message}. Fix the disk, and begin again", refused);
+            throw new NodeStartException($"the metadata in {_data.Path} cannot be written: {refused.Message}. Fix the disk, and run the command again", refused);
         }
     }
 
@@ -180,7 +180,7 @@ public sealed class ClusterRescue : IDisposable
         if (voters.Length > 1 && left.Length > voters.Length / 2)
         {
             throw new NodeStartException(
-                $"there is no need: nodes {string.Join(", ", left.Select(voter => voter.Node))} form a metadata quorum. "
+                $"no recovery is needed: nodes {string.Join(", ", left.Select(voter => voter.Node))} form a metadata quorum. "
                 + "Start them; then `actorbroker cluster decommission` removes a lost node");
         }
     }

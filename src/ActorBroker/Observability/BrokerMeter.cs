@@ -38,7 +38,7 @@ internal sealed class BrokerMeter : IDisposable
     private void ShowTopics(INodeReadings node)
     {
         Count("actorbroker.produce.records", "{record}", "Records written to a topic's partitions that this node leads.", () => Of(node.Traffic, static traffic => traffic.RecordsIn));
-        Count("actorbroker.produce.io", "By", "Bytes of record batches written to a topic's partitions that this node leads, as compressed as they came.", () => Of(node.Traffic, static traffic => traffic.BytesIn));
+        Count("actorbroker.produce.io", "By", "Bytes of record batches written to a topic's partitions that this node leads, with the producer's compression.", () => Of(node.Traffic, static traffic => traffic.BytesIn));
         Count("actorbroker.fetch.records", "{record}", "Records read from a topic's partitions that this node leads.", () => Of(node.Traffic, static traffic => traffic.RecordsOut));
         Count("actorbroker.fetch.io", "By", "Bytes of record batches read from a topic's partitions that this node leads.", () => Of(node.Traffic, static traffic => traffic.BytesOut));
         Gauge("actorbroker.topic.size", "By", "Size of the log segments that this node holds of a topic, as leader and as follower.", () => node.Sizes.Select(static each => Of(each.Bytes, each.Topic)));

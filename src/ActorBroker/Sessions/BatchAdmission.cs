@@ -81,7 +81,7 @@ internal static class BatchAdmission
 
         BatchRefusal Refuse(int record, long timestamp, string side, TimeSpan max, string setting) => new(
             BatchError.BadTimestamp,
-            $"{partition}: record {record} of the batch has timestamp {timestamp}, which may be at most {max.TotalMilliseconds} ms {side} the broker's clock ({setting}); that says {nowMs}");
+            $"{partition}: record {record} of the batch has timestamp {timestamp}, which may be at most {max.TotalMilliseconds} ms {side} the broker's clock ({setting}); the broker's time is {nowMs}");
     }
 
     private static IReadOnlyList<int> FindInvalid(TopicSettings topic, ReadOnlySpan<byte> bytes, long nowMs)

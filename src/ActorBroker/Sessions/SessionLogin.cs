@@ -56,7 +56,7 @@ internal sealed class SessionLogin(NodeServices node, IClientConnection connecti
         request is not (null or ApiKey.Produce) && bytes > node.Settings.CommandBytesMax
             ? $"a {request} request of {bytes} bytes; the limit is {node.Settings.CommandBytesMax} (broker.kafka.command-bytes-max)"
         : bytes > RequestBytesMax && IsStranger()
-            ? _certificateRefusal ?? $"a request of {bytes} bytes; the limit is {RequestBytesMax} while {Rights.User} has no permissions. An administrator can grant them: actorbroker access allow"
+            ? _certificateRefusal ?? $"a request of {bytes} bytes; the limit is {RequestBytesMax} while {Rights.User} has no permissions. An administrator can grant them: actorbroker acls allow"
         : null;
 
     /// <summary>Decides whether the client may send this request, and audits a rejection.</summary>

@@ -83,7 +83,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         var call = new DoorCall(Sender, message, isPassedOn, _node.Now() + _settings.RequestTimeout) { Waiting = waiting };
         if (_calls.Count >= _settings.RequestsMax)
         {
-            call.Fail($"{_calls.Count} requests are unanswered, the limit (broker.door.requests-max)", isRetriable: true, Self);
+            call.Fail($"{_calls.Count} requests are in flight, the limit (broker.gateway.requests-max)", isRetriable: true, Self);
             return;
         }
 
@@ -102,7 +102,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
         }
         else if (!_isOwn && !_rights.Allows(call.Message is Produce ? AccessOperation.Write : AccessOperation.Read, ResourceKind.Topic, call.Topic))
         {
-            call.Fail($"{_settings.User}, the user of all Akka gateway clients (broker.door.user), is not allowed to {(call.Message is Produce ? "write to" : "read")} it", isRetriable: false, Self);
+            call.Fail($"{_settings.User}, the user of all Akka gateway clients (broker.gateway.user), is not allowed to {(call.Message is Produce ? "write to" : "read")} it", isRetriable: false, Self);
         }
         else if (call.Message is Produce && _creating.TryGetValue(call.Topic, out var waiting))
         {
@@ -233,7 +233,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
                 call.Fail($"there is no partition {partition}", isRetriable: false, Self);
                 break;
             case RouteGap.Fenced:
-                call.Fail($"{call.Place} is fenced after a storage error: see the node's log", isRetriable: true, Self);
+                call.Fail($"{call.Place} is offline after a storage error: see the node's log", isRetriable: true, Self);
                 break;
             default:
                 call.Fail($"{call.Place} has no leader now", isRetriable: true, Self);
@@ -387,7 +387,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
                     Self);
                 break;
             default:
-                throw new InvariantException($"{reply.GetType().Name} answers a door's request");
+                throw new InvariantException($"{reply.GetType().Name} is a reply to a gateway request");
         }
     }
 
@@ -428,7 +428,7 @@ internal sealed class DoorActor : ReceiveActor, IWithTimers
             _calls.Remove(id);
             Timers.Cancel(id);
             call.Partition?.Tell(new AbandonFetch(id), Self);
-            call.Fail($"it took longer than {_settings.RequestTimeout} (broker.door.request-timeout)", isRetriable: true, Self);
+            call.Fail($"it took longer than {_settings.RequestTimeout} (broker.gateway.request-timeout)", isRetriable: true, Self);
         }
 
         // The controller may have died without replying, so forget creations whose requests have all expired.

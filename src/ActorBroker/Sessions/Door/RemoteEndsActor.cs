@@ -10,7 +10,7 @@ internal sealed record FindEnds(IReadOnlyDictionary<(Guid TopicId, int Partition
 /// <summary>Queries partition leaders for end offsets through this node's gateway, a few at a time.</summary>
 internal sealed class RemoteEndsActor : ReceiveActor, IWithTimers
 {
-    /// <summary>A fraction of the gateway's request limit (broker.door.requests-max).</summary>
+    /// <summary>A fraction of the gateway's request limit (broker.gateway.requests-max).</summary>
     private const int AskedMax = 50;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);

@@ -210,7 +210,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
 
             if (route.Fenced is not null)
             {
-                message = $"{partition} is fenced after a storage error";
+                message = $"{partition} is offline after a storage error";
                 return ErrorCode.KafkaStorageError;
             }
 
