@@ -1,6 +1,6 @@
 namespace ActorBroker.Log;
 
-/// <summary>Answer to one staged batch.</summary>
+/// <summary>The result of staging one batch.</summary>
 /// <param name="Verdict">Offsets and time below are set for <see cref="AppendVerdict.Appended"/> and <see cref="AppendVerdict.Duplicate"/>.</param>
 /// <param name="BaseOffset">Offset of the batch's first record; <see cref="Offset.None"/> when refused.</param>
 /// <param name="LastOffset">Offset of its last record; <see cref="Offset.None"/> when refused.</param>

@@ -5,7 +5,7 @@ public enum AppendVerdict
 {
     Appended,
 
-    /// <summary>The producer sent it before and it is in the log: answer as if appended, with the original offset.</summary>
+    /// <summary>A retry of a batch that is already in the log. Respond with success and the original offset.</summary>
     Duplicate,
 
     /// <summary>The producer's sequence numbers do not continue what the log has.</summary>

@@ -2,7 +2,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>One flush under way: begun by the log's owner, run on any thread, completed by the owner again.</summary>
+/// <summary>A flush in progress. The log's owner begins and completes it; any thread may run it.</summary>
 /// <remarks>Holds the files it flushes open, so that the log may delete or close them meanwhile.</remarks>
 public sealed class FlushTicket
 {
@@ -38,16 +38,16 @@ public sealed class FlushTicket
     /// <summary>The producer snapshot that it flushes, or <see cref="Offset.None"/>.</summary>
     internal Offset Snapshot { get; init; }
 
-    /// <summary>Tickets from before a truncation say nothing about the log as it is now.</summary>
+    /// <summary>Incremented by each truncation, which invalidates earlier tickets.</summary>
     internal int Generation { get; }
 
     /// <summary>Changes to the folder that are durable afterwards.</summary>
     internal int FolderChanges { get; }
 
-    /// <summary>True when <see cref="Run"/> came to a good end.</summary>
+    /// <summary>Whether <see cref="Run"/> succeeded.</summary>
     internal bool IsDone { get; private set; }
 
-    /// <summary>Makes the files durable: one fsync a file, and one for the folder when files came or went. Blocks; any thread, once.</summary>
+    /// <summary>Fsyncs each file, and the directory if files were created or deleted. Blocks; call once, on any thread.</summary>
     /// <exception cref="LogIOException">A disk operation failed. The log refuses further work until it is reopened.</exception>
     public void Run()
     {

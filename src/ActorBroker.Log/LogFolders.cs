@@ -5,8 +5,7 @@ namespace ActorBroker.Log;
 /// <summary>The folders of logs that are not open.</summary>
 public static class LogFolders
 {
-    /// <summary>Deletes a closed log with its folder. The folder is renamed first, so that a crash leaves it whole or gone, never half;
-    /// what a crash leaves of it, <see cref="DeleteLeftovers"/> clears away.</summary>
+    /// <summary>Deletes a closed log. The directory is renamed first, so a crash cannot leave a partial log; <see cref="DeleteLeftovers"/> removes the renamed remains.</summary>
     public static void Delete(ILogFiles files, string folder)
     {
         if (!files.FolderExists(folder)) return;

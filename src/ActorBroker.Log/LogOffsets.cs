@@ -1,7 +1,6 @@
 namespace ActorBroker.Log;
 
-/// <summary>The named positions of one log. Each is the first offset <em>not</em> covered, so all are exclusive ends; their order is
-/// checked again whenever one moves.</summary>
+/// <summary>The start, high watermark, flushed and end offsets of a log. All ends are exclusive. Every change verifies their order.</summary>
 /// <remarks>Owner: the partition's actor. Only <see cref="Committed"/> and <see cref="ForgetCommitted"/> are called from outside the log.</remarks>
 public sealed class LogOffsets
 {
@@ -11,19 +10,19 @@ public sealed class LogOffsets
         Verify();
     }
 
-    /// <summary>Earliest offset a reader may ask for. Rises by retention and by DeleteRecords.</summary>
+    /// <summary>The log start offset. Retention and DeleteRecords advance it.</summary>
     public Offset Start { get; private set; }
 
-    /// <summary>Committed before here. Not stored: after opening it is <see cref="Start"/> until the owner knows better.</summary>
+    /// <summary>Records below this offset are committed. Not stored: it equals <see cref="Start"/> after opening, until the owner sets it.</summary>
     public Offset HighWatermark { get; private set; }
 
-    /// <summary>Known to be on the disk before here. May be behind <see cref="Start"/>.</summary>
+    /// <summary>Records below this offset are durable. May be below <see cref="Start"/>.</summary>
     public Offset Flushed { get; private set; }
 
-    /// <summary>What the next record gets.</summary>
+    /// <summary>The log end offset: the offset of the next record.</summary>
     public Offset End { get; private set; }
 
-    /// <summary>Moves the high watermark; it never goes back by this.</summary>
+    /// <summary>Advances the high watermark.</summary>
     public void Committed(Offset upTo)
     {
         Check.That(HighWatermark <= upTo);

@@ -47,7 +47,7 @@ public sealed class PartitionLog : IDisposable
 
     public LogOffsets Offsets { get; }
 
-    /// <summary>May be exchanged at any time; a new <see cref="LogSettings.IndexIntervalBytes"/> counts from the next segment on.</summary>
+    /// <summary>May be replaced at any time. A new <see cref="LogSettings.IndexIntervalBytes"/> applies from the next segment.</summary>
     public LogSettings Settings { get; set; }
 
     /// <summary>The delayed records, or null if there are none. Retention and compaction preserve the data that they need.</summary>
@@ -55,10 +55,10 @@ public sealed class PartitionLog : IDisposable
 
     internal SegmentList Segments => _segments;
 
-    /// <summary>What the next staged record gets.</summary>
+    /// <summary>The offset of the next staged record.</summary>
     public Offset StagedEnd => _stagedEnd;
 
-    /// <summary>Where the first batch begins that still counts: at the log's start, or before it where the start is in the middle of a batch.</summary>
+    /// <summary>The base offset of the batch that contains the log start offset.</summary>
     /// <exception cref="LogIOException">A disk operation failed.</exception>
     public Offset FirstBatch
     {
@@ -83,8 +83,7 @@ public sealed class PartitionLog : IDisposable
     /// <summary>The base offset of the segment that is being written.</summary>
     public Offset ActiveSegmentStart => _segments.Active.BaseOffset;
 
-    /// <summary>What retention looks at first: the oldest segment's largest timestamp, in milliseconds since 1970, and its size; null when it
-    /// holds nothing.</summary>
+    /// <summary>The oldest segment's largest timestamp, in milliseconds since 1970, and its size; null if it is empty.</summary>
     public (long NewestMs, long Bytes)? Oldest =>
         _segments.First.SizeInBytes == 0 ? null : (Retention.NewestMs(_segments, 0, Time()), _segments.First.SizeInBytes);
 
@@ -94,7 +93,7 @@ public sealed class PartitionLog : IDisposable
     /// <summary>First offset of the oldest open transaction; <see cref="Offset.None"/> when none is open.</summary>
     public Offset FirstOpenTransaction => _producers.FirstOpenTransaction;
 
-    /// <summary>Everything committed before it belongs to no open transaction: consumers that want to see nothing else read up to here.</summary>
+    /// <summary>The last stable offset, up to which read_committed consumers read.</summary>
     /// <remarks>Never before the log start, even if an open transaction began in records that are deleted.</remarks>
     public Offset LastStable => FirstOpenTransaction == Offset.None
         ? Offsets.HighWatermark
@@ -104,8 +103,7 @@ public sealed class PartitionLog : IDisposable
     /// Whether writing new batches or their side files failed, for example on a full disk. Existing data is intact and readable; any other
     /// operation requires reopening the log.
     /// </summary>
-    /// <remarks>False after any other failure: a flush that failed may have lost what the operating system still shows, and a change
-    /// that stopped halfway has left files that this instance does not know.</remarks>
+    /// <remarks>False after any other failure: a failed flush may have lost data that is still in the page cache, and an interrupted change leaves files that this instance does not know.</remarks>
     public bool HasFailedToAppend => _canBeRead && !_isClosed;
 
     /// <summary>Opens the log in a folder, which is created when missing; recovers it when it was not closed properly.</summary>
@@ -126,8 +124,8 @@ public sealed class PartitionLog : IDisposable
     /// <param name="batch">One whole batch that <see cref="BatchCheck"/> passed. Base offset and epoch are overwritten in place. The
     /// caller keeps the buffer alive and untouched until <see cref="WriteStaged"/> returns.</param>
     /// <param name="epoch">The leader's; not below the last one written.</param>
-    /// <param name="isAfterUnwritten">An earlier batch of its producer is not known to be written: an unknown producer is a new one, and begins with its first record.</param>
-    /// <param name="before">A control batch about records that wait, which is staged right before the batch, or not at all.</param>
+    /// <param name="isAfterUnwritten">An earlier batch of this producer may not have been written, so the batch is out of order if the producer is unknown.</param>
+    /// <param name="before">A control batch for delayed records, staged directly before the batch if that is accepted.</param>
     /// <returns>The offsets, or why nothing will be written; a producer's duplicate gets the original offsets.</returns>
     /// <remarks>Allocates nothing, except for a producer id that is new.</remarks>
     public AppendResult Stage(Memory<byte> batch, LeaderEpoch epoch, bool isAfterUnwritten = false, byte[]? before = null)
@@ -145,8 +143,7 @@ public sealed class PartitionLog : IDisposable
         return Take(batch, view, time);
     }
 
-    /// <summary>As <see cref="Stage"/>, for a batch from the leader's log: offsets and epoch are kept, sequence numbers are the leader's
-    /// business. So is its size: the segment size may have been lowered since the leader wrote it.</summary>
+    /// <summary>Like <see cref="Stage"/>, for a batch from the leader's log. Keeps its offsets and epoch, and checks neither sequence numbers nor size: the segment size may have been lowered since the leader wrote it.</summary>
     /// <param name="batch">One whole batch, its CRC checked, that begins where this log ends.</param>
     public AppendResult StageReplicated(ReadOnlyMemory<byte> batch)
     {
@@ -198,10 +195,10 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Reads whole batches, from the one that holds <paramref name="from"/> on; it may begin before.</summary>
     /// <param name="from">Where to read, <see cref="LogOffsets.Start"/> to <see cref="LogOffsets.End"/>.</param>
     /// <param name="end">No batch that begins here or later: high watermark, last stable offset or log end.</param>
-    /// <param name="bytesMax">Bound on the answer.</param>
+    /// <param name="bytesMax">The maximum size of the result.</param>
     /// <param name="firstBatchWhole">Return the first batch even when it alone is above the bound.</param>
-    /// <returns>Data whenever there is some below <paramref name="end"/>; one answer does not go beyond the end of a segment.</returns>
-    /// <exception cref="LogCorruptException">A header met on the way is not that of a batch.</exception>
+    /// <returns>The batches below <paramref name="end"/>, from one segment only.</returns>
+    /// <exception cref="LogCorruptException">A batch header is invalid.</exception>
     public LogRead Read(Offset from, Offset end, int bytesMax, bool firstBatchWhole)
     {
         EnsureReadable();
@@ -211,7 +208,7 @@ public sealed class PartitionLog : IDisposable
         return from >= end ? new LogRead(ReadOutcome.Ok, null, from) : _reader.Read(from, end, bytesMax, firstBatchWhole);
     }
 
-    /// <summary>The aborted transactions that have records between two offsets. Those whose records compaction has taken away are not among them.</summary>
+    /// <summary>The aborted transactions with records between two offsets, except those that compaction has removed.</summary>
     public IReadOnlyList<AbortedTransaction> AbortedBetween(Offset from, Offset end)
     {
         EnsureReadable();
@@ -280,8 +277,7 @@ public sealed class PartitionLog : IDisposable
         return end.EndOffset == Offset.None ? end : end with { EndOffset = Offset.Max(end.EndOffset, Offsets.Start) };
     }
 
-    /// <summary>Which epoch begins at which offset, both rising. The first may begin just before the log's start: the epoch of that record is known
-    /// although the record is gone.</summary>
+    /// <summary>The start offset of each epoch, in ascending order. The first may start just below the log start offset, because the epoch of the last deleted record is kept.</summary>
     public IEnumerable<(LeaderEpoch Epoch, Offset Start)> Epochs
     {
         get
@@ -310,7 +306,7 @@ public sealed class PartitionLog : IDisposable
         return (segment.Path, segment.PositionOf(offset));
     }
 
-    /// <summary>Forgets everything from <paramref name="end"/> on, durably. A batch that holds <paramref name="end"/> goes as a whole.</summary>
+    /// <summary>Durably removes everything from <paramref name="end"/> on, including the whole batch that contains it.</summary>
     /// <param name="end">From the high watermark to the log's end.</param>
     public void TruncateTo(Offset end)
     {
@@ -357,7 +353,7 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Deletes the oldest segments that are too old or too many.</summary>
     /// <param name="age">Since the largest timestamp of a segment; null: keep regardless of age.</param>
     /// <param name="bytes">At least this much stays; null: keep regardless of size.</param>
-    /// <param name="highWatermark">Only segments wholly below it go.</param>
+    /// <param name="highWatermark">Only segments entirely below it are deleted.</param>
     /// <returns>Number of segments deleted.</returns>
     public int ApplyRetention(TimeSpan? age, long? bytes, Offset highWatermark)
     {
@@ -394,8 +390,7 @@ public sealed class PartitionLog : IDisposable
     /// <summary>Compacted up to here: no record before it is superseded by another one before it. Survives a restart.</summary>
     public Offset CleanedTo => Offset.Min(Marks.To, Offsets.End);
 
-    /// <summary>There is something that compaction would take away, now or later: superseded records may be in a segment that grows no more, or
-    /// tombstones were left.</summary>
+    /// <summary>Whether compaction has work now or later: a sealed segment is uncompacted, or tombstones remain.</summary>
     public bool HasCleaningAhead => Marks.To < _segments.Active.BaseOffset || Marks.FirstTombstone != Offset.None;
 
     /// <summary>When the active segment began, by its first timestamp; null if it is empty.</summary>
@@ -422,16 +417,16 @@ public sealed class PartitionLog : IDisposable
         });
     }
 
-    /// <summary>Whether compaction has something to do that is worth it.</summary>
+    /// <summary>Whether the log meets the compaction thresholds.</summary>
     public bool IsCleaningDue(CleaningRules rules)
     {
         EnsureUsable();
         return PlanCleaning(rules) is not null;
     }
 
-    /// <summary>Begins to compact the log, in place of an earlier compaction that did not end.</summary>
-    /// <param name="keysMax">Bound on the keys that are noted, at 32 bytes each. What does not fit is for the next time.</param>
-    /// <returns>Null: there is nothing to do that is worth it.</returns>
+    /// <summary>Starts a compaction, replacing any unfinished one.</summary>
+    /// <param name="keysMax">The capacity of the key map, at 32 bytes per key. Further keys are left for the next compaction.</param>
+    /// <returns>Null if no compaction is due.</returns>
     public LogCleaning? BeginCleaning(CleaningRules rules, int keysMax)
     {
         EnsureUsable();
@@ -455,7 +450,7 @@ public sealed class PartitionLog : IDisposable
         }));
     }
 
-    /// <summary>There was no further step: notes how far the log is compacted.</summary>
+    /// <summary>Checkpoints how far the log is compacted. Call after the last step.</summary>
     public void CompleteCleaning(LogCleaning cleaning)
     {
         EnsureUsable();
@@ -463,7 +458,7 @@ public sealed class PartitionLog : IDisposable
         _cleaning = null;
     }
 
-    /// <summary>Deletes everything and begins again, empty, at a higher offset: for a follower that is behind the leader's start.</summary>
+    /// <summary>Resets the log to empty at a higher offset, for a follower that is behind the leader's log start offset.</summary>
     /// <param name="before">Epoch of the record before <paramref name="at"/>; null: not known.</param>
     public void StartOver(Offset at, LeaderEpoch? before = null) => StartOverWith(at, before, producers: null);
 
@@ -471,7 +466,7 @@ public sealed class PartitionLog : IDisposable
     /// <param name="start">At most the last stable offset.</param>
     public byte[] ProducersBefore(Offset start) => ProducerSnapshot.Encode(_producers.Before(start), start);
 
-    /// <summary>As <see cref="StartOver"/>, for a log whose earlier records live on elsewhere.</summary>
+    /// <summary>Like <see cref="StartOver"/>, for a log whose earlier records are stored elsewhere.</summary>
     /// <param name="producers">The leader's <see cref="ProducersBefore"/> for this offset, or null.</param>
     public void StartOverWith(Offset at, LeaderEpoch? before, byte[]? producers)
     {
@@ -509,8 +504,8 @@ public sealed class PartitionLog : IDisposable
         return _flushes.Begin(failure => _failure ??= failure);
     }
 
-    /// <summary>Takes note of a flush that ran.</summary>
-    /// <exception cref="LogIOException">It failed: then nothing may be believed to be durable, and the log refuses further work.</exception>
+    /// <summary>Records the result of a flush.</summary>
+    /// <exception cref="LogIOException">The flush failed. Durability is unknown, and the log rejects further operations.</exception>
     public void CompleteFlush(FlushTicket ticket)
     {
         EnsureUsable();
@@ -526,7 +521,7 @@ public sealed class PartitionLog : IDisposable
         CompleteFlush(ticket);
     }
 
-    /// <summary>Flushes, leaves everything so that the next opening need not scan, and gives the files back. Not usable afterwards.</summary>
+    /// <summary>Flushes, writes the clean-close marker so that the next open need not scan, and closes the files.</summary>
     public void Close()
     {
         EnsureUsable();
@@ -541,7 +536,7 @@ public sealed class PartitionLog : IDisposable
         Dispose();
     }
 
-    /// <summary>Abandons the log: gives the file handles back and nothing else, as a crash would.</summary>
+    /// <summary>Closes the file handles without flushing, as a crash would.</summary>
     public void Dispose()
     {
         _isClosed = true;
@@ -577,10 +572,10 @@ public sealed class PartitionLog : IDisposable
         _checkpoints.WriteCleanClose(new CleanClose(Offsets.End, active.BaseOffset, active.SizeInBytes, active.Index.SizeInBytes, active.Times.SizeInBytes));
     }
 
-    /// <summary>Made when it is needed: most logs are never compacted.</summary>
+    /// <summary>Created lazily, because most logs are never compacted.</summary>
     private CleanMarks Marks => _marks ??= new CleanMarks(_files, Folder);
 
-    /// <summary>Batches that hold or release records go when the markers of transactions do.</summary>
+    /// <summary>Batches that hold or release delayed records expire like transaction markers.</summary>
     private CleaningPlan? PlanCleaning(CleaningRules rules) => CleaningPlan.Of(
         _segments, Marks, LastStable, Waiting?.Kept < rules.TombstonesMax ? rules with { TombstonesMax = Waiting.Kept } : rules, Time());
 
@@ -603,7 +598,7 @@ public sealed class PartitionLog : IDisposable
         return Retention.CountExpired(_segments, Offsets.Start, age, bytes, end, Time());
     }
 
-    /// <summary>Epochs first: a replica that forgets that of its last record votes for candidates that lack committed records.</summary>
+    /// <summary>Saves the epochs first: a replica that loses its last record's epoch would vote for candidates that lack committed records.</summary>
     private void WriteStart(Offset start)
     {
         if (_epochs.HasUnsavedEpoch && !Settings.DefersCheckpoints) _epochs.Save();
@@ -640,8 +635,7 @@ public sealed class PartitionLog : IDisposable
         _reader.Forget();
     }
 
-    /// <summary>Saves the producers so that recovery need not go back further. As of the log's end and not of the new segment's base:
-    /// the table already knows all that was staged, and a snapshot must not tell of batches behind its offset.</summary>
+    /// <summary>Snapshots the producers to bound recovery. The snapshot is at the log end, not at the new segment's base offset, because the table already includes all staged batches.</summary>
     private void OnRolled()
     {
         Check.That(_stagedEnd == Offsets.End);
@@ -664,7 +658,7 @@ public sealed class PartitionLog : IDisposable
         _hasCleanMarker = false;
     }
 
-    /// <summary>Runs a change to the disk; when it fails, its state is unknown and this instance is done.</summary>
+    /// <summary>Runs a change to the files. A failure leaves their state unknown and makes this instance unusable.</summary>
     private void Change(Action change)
     {
         try
@@ -678,7 +672,7 @@ public sealed class PartitionLog : IDisposable
         }
     }
 
-    /// <summary>As <see cref="Change"/>, for what only spares the next opening work: where the disk refuses that, the batches are as they were.</summary>
+    /// <summary>Like <see cref="Change"/>, for checkpoints and other side files. After an I/O error the batches remain readable.</summary>
     private void ChangeNotes(Action change)
     {
         try

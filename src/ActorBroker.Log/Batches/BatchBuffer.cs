@@ -16,8 +16,8 @@ public sealed class BatchBuffer
     private long _maxTimestamp = -1;
     private byte[]? _compressed;
 
-    /// <param name="bytes">Belongs to this object until its owner has no more use for <see cref="Seal"/>'s result; replaced when it is too small.</param>
-    /// <param name="sizeMax">Of the whole batch before compression, in bytes. A first record above it is taken all the same.</param>
+    /// <param name="bytes">The initial buffer, in use as long as the result of <see cref="Seal"/> is. Replaced if it is too small.</param>
+    /// <param name="sizeMax">The maximum uncompressed batch size in bytes. The first record is accepted even if it exceeds this.</param>
     public BatchBuffer(byte[] bytes, int sizeMax)
     {
         ArgumentNullException.ThrowIfNull(bytes);
@@ -26,7 +26,7 @@ public sealed class BatchBuffer
         _sizeMax = sizeMax;
     }
 
-    /// <summary>What the records are in now: to be reused when the batch is done.</summary>
+    /// <summary>The current buffer, which can be reused once the batch is complete.</summary>
     public byte[] Bytes { get; private set; }
 
     public int Count { get; private set; }
@@ -34,14 +34,14 @@ public sealed class BatchBuffer
     /// <summary>Of the whole batch, before compression.</summary>
     public int SizeInBytes => _end;
 
-    /// <summary>Most bytes that a record with so many bytes of key, value and headers takes.</summary>
+    /// <summary>The maximum encoded size of a record whose key, value and headers have the given total size.</summary>
     public static int RecordBytesMax(int contentBytes) => checked(contentBytes + 1 + VarInt.BytesMax64 + (4 * VarInt.BytesMax32));
 
     /// <summary>Bytes of a record's headers with their count.</summary>
     public static int SizeOfHeaders(IReadOnlyList<RecordHeader>? headers) =>
         headers is null || headers.Count == 0 ? 1 : RecordWriter.SizeOfHeaders(headers);
 
-    /// <summary>Adds a record behind the last one. False: it does not fit, and nothing has changed.</summary>
+    /// <summary>Appends a record. Returns false and changes nothing if it does not fit.</summary>
     /// <param name="timestampMs">Milliseconds since 1970, UTC; need not rise.</param>
     /// <param name="headerBytes">What <see cref="SizeOfHeaders"/> says.</param>
     public bool TryAdd(long timestampMs, NullableBytes key, NullableBytes value, IReadOnlyList<RecordHeader>? headers, int headerBytes)
@@ -66,7 +66,7 @@ public sealed class BatchBuffer
         return true;
     }
 
-    /// <summary>Writes the header and gives the batch. No record is added afterwards; called again for other producer numbers.</summary>
+    /// <summary>Writes the header and returns the batch. Add no records afterwards; call again to change the producer fields.</summary>
     /// <param name="codec">The same in each call. Where compressing does not help, the batch stays plain.</param>
     /// <param name="producerId">−1: none, then epoch and sequence are −1, too.</param>
     public ReadOnlyMemory<byte> Seal(CompressionCodec codec, long producerId, short producerEpoch, int baseSequence, bool isTransactional = false)

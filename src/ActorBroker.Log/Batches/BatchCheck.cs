@@ -1,8 +1,7 @@
 namespace ActorBroker.Log;
 
-/// <summary>Everything a broker checks on a client's batch before it may be appended. What passes can be read by every reader afterwards.</summary>
-/// <remarks>Source: Kafka's produce rules for magic 2. A reason of its own for each refusal; the edge translates it to the
-/// protocol's error code.</remarks>
+/// <summary>Validates a client's batch before it is appended. Every consumer can read a batch that passes.</summary>
+/// <remarks>Follows Kafka's produce rules for magic 2. The protocol layer maps each error to a Kafka error code.</remarks>
 public static class BatchCheck
 {
     /// <summary>Checks the records field of one partition of a produce request, down to the last record, without keeping what it unpacks.
@@ -10,7 +9,7 @@ public static class BatchCheck
     /// <param name="records">Must be exactly one batch.</param>
     /// <param name="batchBytesMax">Largest whole batch accepted, in bytes. What it holds may be up to
     /// <see cref="RecordReader.DecompressedBytesMax"/>.</param>
-    /// <param name="batch">Usable only when the answer is <see cref="BatchError.None"/>.</param>
+    /// <param name="batch">Valid only if the result is <see cref="BatchError.None"/>.</param>
     /// <param name="times">What the records say; the batch's header may say something else (<see cref="BatchView.StampCreateTime"/>).</param>
     /// <param name="keysRequired">The topic is compacted: a record without a key is <see cref="BatchError.MissingKey"/>.</param>
     public static BatchError Check(ReadOnlySpan<byte> records, int batchBytesMax, out BatchView batch, out RecordTimes times, bool keysRequired = false)

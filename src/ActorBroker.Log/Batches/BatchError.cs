@@ -36,16 +36,16 @@ public enum BatchError
     /// <summary>The payload is not a whole stream of the codec that the batch names.</summary>
     BadCompression,
 
-    /// <summary>Something follows the payload's stream, be it another one: many clients read the first alone, and lose the other records silently.</summary>
+    /// <summary>Data follows the compressed stream. Many clients read only the first stream and would silently lose records.</summary>
     BytesAfterStream,
 
-    /// <summary>The stream unpacks, but not to the bytes whose checksum or size it has.</summary>
+    /// <summary>The decompressed data does not match the stream's checksum or size.</summary>
     WrongContent,
 
-    /// <summary>An LZ4 frame whose blocks need those before them: Kafka and its clients read none (KIP-57).</summary>
+    /// <summary>An LZ4 frame with dependent blocks, which Kafka and its clients do not support (KIP-57).</summary>
     LinkedBlocks,
 
-    /// <summary>A zstd frame that wants a larger window than decoders give without being told to.</summary>
+    /// <summary>A zstd frame whose window exceeds the default limit of decoders.</summary>
     WindowTooLarge,
 
     /// <summary>The batch names a codec that does not exist.</summary>

@@ -16,9 +16,9 @@ public readonly ref struct BatchView
     private BatchView(ReadOnlySpan<byte> bytes) => _bytes = bytes;
 
     /// <summary>Reads the batch at the start of untrusted bytes: length, magic, CRC, counts. Never throws; allocates nothing.</summary>
-    /// <param name="bytes">May go on after the batch; what follows is not looked at.</param>
+    /// <param name="bytes">May extend past the batch; the rest is ignored.</param>
     /// <param name="batchBytesMax">Largest whole batch accepted, in bytes.</param>
-    /// <param name="batch">Usable only when the answer is <see cref="BatchError.None"/>.</param>
+    /// <param name="batch">Valid only if the result is <see cref="BatchError.None"/>.</param>
     public static BatchError Read(ReadOnlySpan<byte> bytes, int batchBytesMax, out BatchView batch)
     {
         var error = Locate(bytes, batchBytesMax, out var whole);
@@ -31,9 +31,9 @@ public readonly ref struct BatchView
 
     /// <summary>Reads only the fixed part, for walking a log: the payload need not be there and the CRC is not checked.
     /// Never throws; allocates nothing.</summary>
-    /// <param name="bytes">At least <see cref="HeaderBytes"/>; may end inside the batch or go on after it.</param>
+    /// <param name="bytes">At least <see cref="HeaderBytes"/>; may end inside the batch or extend past it.</param>
     /// <param name="batchBytesMax">Largest whole batch accepted, in bytes.</param>
-    /// <param name="batch">Usable only when the answer is <see cref="BatchError.None"/>; see <see cref="IsWhole"/>.</param>
+    /// <param name="batch">Valid only if the result is <see cref="BatchError.None"/>; see <see cref="IsWhole"/>.</param>
     public static BatchError ReadHeader(ReadOnlySpan<byte> bytes, int batchBytesMax, out BatchView batch)
     {
         var error = Locate(bytes, batchBytesMax, out var found);
@@ -129,7 +129,7 @@ public readonly ref struct BatchView
 
     private bool CountsFit => LastOffsetDelta >= 0 && RecordCount >= 0 && RecordCount <= (long)LastOffsetDelta + 1;
 
-    /// <summary>Gives a batch its place in the log, in place. The CRC covers neither field and stays valid.</summary>
+    /// <summary>Sets the base offset and leader epoch in place. The CRC covers neither field and stays valid.</summary>
     /// <param name="batch">Starts with the batch; twelve of its bytes are overwritten.</param>
     /// <param name="baseOffset">Offset of the first record; not negative.</param>
     /// <param name="epoch">The leader's.</param>
@@ -165,7 +165,7 @@ public readonly ref struct BatchView
         StampMaxTimestamp(batch, maxTimestampMs);
     }
 
-    /// <summary>Makes a batch one of an idempotent producer, outside of transactions, in place. Costs a CRC over the batch.</summary>
+    /// <summary>Sets the idempotent producer fields and clears the transactional flag, in place. Recomputes the CRC.</summary>
     /// <param name="batch">Exactly one whole batch.</param>
     /// <param name="producerId">0 or more.</param>
     /// <param name="producerEpoch">0 or more.</param>
@@ -183,11 +183,10 @@ public readonly ref struct BatchView
         BinaryPrimitives.WriteUInt32BigEndian(batch[CrcAt..], Crc32C.Of(batch[CrcFrom..]));
     }
 
-    /// <summary>Makes a batch say what is true after compaction, in place: it covers the offsets up to the next one that is left, and is plain data, unless it is a marker. Costs a CRC over
-    /// the batch, if anything.</summary>
+    /// <summary>Updates the header after compaction: extends the offset range up to the next retained batch, and clears the transactional flag of a data batch. Recomputes the CRC only if something changes.</summary>
     /// <param name="batch">Exactly one whole batch.</param>
     /// <param name="lastOffsetDelta">Not below that of its last record.</param>
-    /// <param name="keepsProducer">It stays the batch of a producer, which finds its sequence number by it.</param>
+    /// <param name="keepsProducer">Keeps the producer fields, from which the producer's sequence number is recovered.</param>
     internal static void StampCleaned(Span<byte> batch, int lastOffsetDelta, bool keepsProducer)
     {
         Check.That(batch.Length == (long)BytesBeforeLengthCounts + BinaryPrimitives.ReadInt32BigEndian(batch[LengthAt..]));
@@ -217,7 +216,7 @@ public readonly ref struct BatchView
     {
         batch = default;
 
-        // Every format has its magic at byte 16 and no message set is shorter, so an old one is named before its size is doubted.
+        // Every format has its magic at byte 16. Check it first, so that an old message set is not reported as a size error.
         if (bytes.Length > MagicAt && bytes[MagicAt] != Magic) return BatchError.UnknownMagic;
         if (bytes.Length < HeaderBytes) return BatchError.Incomplete;
         var batchBytes = (long)BytesBeforeLengthCounts + BinaryPrimitives.ReadInt32BigEndian(bytes[LengthAt..]);

@@ -1,16 +1,16 @@
 namespace ActorBroker.Log;
 
-/// <summary>Shows a visitor each record of a batch, however it is packed, and keeps none: a compressed payload goes through a small window.</summary>
+/// <summary>Passes each record of a batch to a visitor without retaining it. Compressed payloads are streamed.</summary>
 internal static class PayloadScan
 {
     /// <summary>Never throws on hostile bytes.</summary>
     /// <param name="batch">A whole batch, its CRC checked.</param>
     /// <param name="plainBytesMax">Bound on the unpacked payload, in bytes; above it <see cref="BatchError.TooLarge"/>.</param>
-    /// <returns>What is wrong with the part that was looked at: a visitor that has seen enough ends the scan.</returns>
+    /// <returns>The error in the scanned part; the visitor can end the scan early.</returns>
     public static BatchError Run<TVisitor>(BatchView batch, int plainBytesMax, ref TVisitor visitor) where TVisitor : struct, IRecordVisitor =>
         Run(batch, plainBytesMax, ref visitor, out _);
 
-    /// <summary>As the other, and tells <see cref="RecordTimes.MayAskForDelay"/>.</summary>
+    /// <summary>Also computes <see cref="RecordTimes.MayAskForDelay"/>.</summary>
     public static BatchError Run<TVisitor>(BatchView batch, int plainBytesMax, ref TVisitor visitor, out bool mayAskForDelay) where TVisitor : struct, IRecordVisitor
     {
         var scan = new RecordScan<TVisitor>(batch, visitor);

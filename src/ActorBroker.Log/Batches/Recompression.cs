@@ -4,7 +4,7 @@ using static ActorBroker.Log.BatchHeaderLayout;
 
 namespace ActorBroker.Log;
 
-/// <summary>Compresses the records of a batch with another codec. They stay byte for byte what they were, and so does what the header says of them.</summary>
+/// <summary>Recompresses a batch with another codec. The records, and the header fields that describe them, do not change.</summary>
 public static class Recompression
 {
     /// <param name="batch">Has passed <see cref="BatchCheck"/>.</param>

@@ -56,7 +56,7 @@ public ref struct RecordReader
             return false;
         }
 
-        // Offsets rise and stay inside the batch; holes are compaction's.
+        // Offsets must increase and stay inside the batch. Compaction may leave gaps.
         if (!RecordLayout.TryRead(_payload, ref _at, out _record)
             || _record.OffsetDelta <= _lastDelta
             || _record.OffsetDelta > _batch.LastOffsetDelta)

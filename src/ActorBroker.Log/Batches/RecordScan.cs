@@ -5,12 +5,11 @@ namespace ActorBroker.Log;
 /// <summary>What a scan does with each record. A struct, so that the scan is compiled for it.</summary>
 internal interface IRecordVisitor
 {
-    /// <returns>False: the scan may end, enough is known.</returns>
+    /// <returns>False to end the scan.</returns>
     bool Visit(int offsetDelta, long timestampDelta, bool hasKey);
 }
 
-/// <summary>Steps over the records of a batch without keeping any: are they exactly what the batch says? The payload comes in one piece or in
-/// many, cut anywhere.</summary>
+/// <summary>Validates the records of a batch against its header without retaining them. The payload may be split anywhere.</summary>
 /// <remarks>Owner: one scan. Allocates nothing.</remarks>
 internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TVisitor : struct, IRecordVisitor
 {
@@ -22,7 +21,7 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
     private int _recordsLeft = batch.RecordCount;
     private int _offsetDelta = -1;
 
-    // Of the record that is cut.
+    // The state of a record that spans chunks.
     private Part _next = Part.Front;
     private int _bytesLeft;
     private int _skip;
@@ -51,8 +50,7 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
 
     /// <summary>Takes the next piece of the plain payload.</summary>
     /// <param name="isLast">Nothing follows this piece.</param>
-    /// <returns>Bytes that were used: the others must come again, with more behind them. −1: no more is wanted, and <see cref="Error"/> says
-    /// whether that is for an error.</returns>
+    /// <returns>The number of bytes consumed; pass the rest again with the next chunk. −1 if the scan has ended; see <see cref="Error"/>.</returns>
     public int Take(ReadOnlySpan<byte> piece, bool isLast)
     {
         var at = 0;
@@ -89,7 +87,7 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
         return true;
     }
 
-    /// <summary>Reads a record as nearly all are: short lengths, no headers. False: it must be looked at more closely.</summary>
+    /// <summary>The fast path for a record with short lengths and no headers. Returns false if the general parser is needed.</summary>
     private static bool TryReadUsual(ReadOnlySpan<byte> piece, ref int at, out int timestampDelta, out int offsetDelta, out bool hasKey)
     {
         (timestampDelta, offsetDelta, hasKey) = (0, 0, false);
@@ -141,7 +139,7 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
 
     private bool Visit(int offsetDelta, long timestampDelta, bool hasKey)
     {
-        // Offsets rise and stay inside the batch; holes are compaction's.
+        // Offsets must increase and stay inside the batch. Compaction may leave gaps.
         if (offsetDelta <= _offsetDelta || offsetDelta > _lastOffsetDelta)
         {
             Refuse();

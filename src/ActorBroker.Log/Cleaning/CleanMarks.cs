@@ -2,13 +2,13 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>How far a log is compacted, and since when: a tombstone may go some time after everything before it was.</summary>
-/// <remarks>Owner: the log. In a checkpoint beside the segments, which may be lost: then all is compacted once more, and tombstones stay longer.</remarks>
+/// <summary>Tracks how far a log is compacted, and when. A tombstone expires some time after everything before it was compacted.</summary>
+/// <remarks>Owner: the log. If the checkpoint is lost, the whole log is compacted again and tombstones are retained longer.</remarks>
 internal sealed class CleanMarks(ILogFiles files, string folder)
 {
     public const string FileName = "cleaned.checkpoint";
 
-    /// <summary>So many moments are remembered; between two of them tombstones count as of the later one.</summary>
+    /// <summary>The number of compaction times kept. A tombstone between two of them is dated by the later one.</summary>
     private const int MomentsMax = 8;
 
     private const int ValueCount = 2 + (2 * MomentsMax);
@@ -38,14 +38,14 @@ internal sealed class CleanMarks(ILogFiles files, string folder)
         }
     }
 
-    /// <summary>Everything before this offset was compacted at least so long ago.</summary>
+    /// <summary>The offset below which the log has been compacted for at least the given time.</summary>
     public Offset CleanFor(TimeSpan time, UpkeepTime now)
     {
         Load();
         var end = Offset.Zero;
         for (var i = 0; i < _moments.Count; i++)
         {
-            // One that was dated by a clock that has been corrected since counts from now.
+            // A time in the future was recorded before a clock correction, and is reset to now.
             var (to, atMs) = _moments[i] = now.IsFuture(_moments[i].AtMs) ? (_moments[i].To, now.NowMs) : _moments[i];
             if (now.DeletionMs - atMs >= time.TotalMilliseconds) end = Offset.Max(end, to);
         }
@@ -71,7 +71,7 @@ internal sealed class CleanMarks(ILogFiles files, string folder)
         files.Replace(Path.Combine(folder, FileName), Checkpoint.Encode(CheckpointKind.Cleaned, values));
     }
 
-    /// <summary>The log has begun anew, with records of another replica.</summary>
+    /// <summary>Resets the state when the log is replaced with another replica's records.</summary>
     public void Clear()
     {
         files.DeleteFile(Path.Combine(folder, FileName));
@@ -92,7 +92,7 @@ internal sealed class CleanMarks(ILogFiles files, string folder)
         _moments.RemoveAt(index);
     }
 
-    /// <summary>When it is first asked for: most logs are never compacted.</summary>
+    /// <summary>Loads lazily, because most logs are never compacted.</summary>
     private void Load()
     {
         if (_isLoaded) return;

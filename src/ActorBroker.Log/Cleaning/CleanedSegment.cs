@@ -4,10 +4,8 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>Writes what stays of some segments as one that covers the same offsets, in a folder of its own.</summary>
-/// <remarks>Offsets stay without holes, as everything that reads a log relies on: where batches are gone, the one before them covers their offsets as well, or an
-/// empty one does. Neither covers another leader epoch's.
-/// Owner: one <see cref="RewriteStep"/>.</remarks>
+/// <summary>Writes the retained batches of several segments as one segment with the same offset range, in a staging directory.</summary>
+/// <remarks>Readers rely on contiguous offsets, so the preceding batch or an empty one covers the offsets of removed batches, never across leader epochs. Owner: one <see cref="RewriteStep"/>.</remarks>
 internal sealed class CleanedSegment : IDisposable
 {
     private const int WriteBytes = ByteSizes.MiB;
@@ -22,7 +20,7 @@ internal sealed class CleanedSegment : IDisposable
     private int _lastFrom;
     private Last? _last;
 
-    /// <param name="border">A batch begins here in any case, since the log does.</param>
+    /// <param name="border">The start of the log's first batch, which must remain a batch boundary.</param>
     public CleanedSegment(ILogFiles files, string folder, Offset baseOffset, Offset border, int indexIntervalBytes, long nowMs)
     {
         (_files, _folder, _border, _nowMs) = (files, folder, border, nowMs);
@@ -30,11 +28,10 @@ internal sealed class CleanedSegment : IDisposable
         _segment = new Segment(files, folder, baseOffset, baseOffset, 0, indexIntervalBytes, nowMs, isNew: true);
     }
 
-    /// <summary>So far.</summary>
     public int SizeInBytes => _segment.SizeInBytes + _waiting.WrittenCount;
 
     /// <summary>Adds a batch that has records, or the last one of a producer.</summary>
-    /// <param name="keepsProducer">Its producer is still remembered, and this is what it wrote last: its sequence number must be found again.</param>
+    /// <param name="keepsProducer">The batch is the last of a known producer, whose sequence number must remain recoverable.</param>
     public void Keep(ReadOnlySpan<byte> batch, bool keepsProducer)
     {
         Check.That(BatchView.ReadHeader(batch, batch.Length, out var view) == BatchError.None);
@@ -55,7 +52,7 @@ internal sealed class CleanedSegment : IDisposable
         new BatchWriter { BaseOffset = batch.BaseOffset, LastOffsetDelta = batch.LastOffsetDelta, Epoch = batch.Epoch }.WriteTo(_waiting);
     }
 
-    /// <summary>Makes all of it durable: it may take the place of the others.</summary>
+    /// <summary>Flushes the segment so that it can replace the originals.</summary>
     public void Complete()
     {
         FinishLast();
@@ -94,6 +91,6 @@ internal sealed class CleanedSegment : IDisposable
         _waiting.ResetWrittenCount();
     }
 
-    /// <summary>The batch that comes last: what it covers is not known yet.</summary>
+    /// <summary>The last batch, whose offset range may still grow.</summary>
     private readonly record struct Last(Offset Base, Offset End, LeaderEpoch Epoch, long MaxTimestamp, bool KeepsProducer);
 }

@@ -2,12 +2,11 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>Puts a compacted segment in the place of those that it covers, so that after a crash the log has either.</summary>
-/// <remarks>While several files change, a checkpoint says which: if the compacted segment is still in its own folder, nothing has happened; otherwise it is
-/// in place, and what it covers has to go.</remarks>
+/// <summary>Replaces segments with their compacted version atomically with respect to crashes.</summary>
+/// <remarks>A checkpoint names the range during the swap. If the compacted segment is still in the staging directory, the swap has not happened. Otherwise the segments that it covers must be deleted.</remarks>
 internal sealed class CleaningFiles(ILogFiles files, string folder)
 {
-    /// <summary>Of the log's folder. Segments in it are no part of the log.</summary>
+    /// <summary>The staging subdirectory. Its segments are not part of the log.</summary>
     private const string CleanedFolder = "cleaned";
 
     public const string SwapName = "cleaned-swap.checkpoint";
@@ -16,7 +15,7 @@ internal sealed class CleaningFiles(ILogFiles files, string folder)
 
     private string SwapPath => Path.Combine(folder, SwapName);
 
-    /// <summary>After a crash, before anything else looks at the log's files.</summary>
+    /// <summary>Completes or discards an interrupted swap. Must run before anything else reads the log's files.</summary>
     public void Settle()
     {
         if (!files.FolderExists(Folder)) return;
@@ -30,17 +29,17 @@ internal sealed class CleaningFiles(ILogFiles files, string folder)
         files.DeleteFolder(Folder);
     }
 
-    /// <summary>Forgets what was not put in place.</summary>
+    /// <summary>Deletes the staging directory.</summary>
     public void Clear() => files.DeleteFolder(Folder);
 
-    /// <summary>Afterwards the segment with this first offset has all records up to the end. Durable.</summary>
-    /// <param name="covered">First offsets of the segments whose place it takes; the first is its own.</param>
+    /// <summary>Durably swaps in the compacted segment.</summary>
+    /// <param name="covered">The base offsets of the replaced segments. The first is also that of the new segment.</param>
     public void PutInPlace(IReadOnlyList<Offset> covered, Offset end)
     {
         var first = covered[0];
         if (covered.Count > 1) files.Replace(SwapPath, Checkpoint.Encode(CheckpointKind.Swap, first.Value, end.Value));
 
-        // Without indexes a segment gets new ones. With those of another one it would have to be found out that they are wrong.
+        // Delete the old indexes first: missing indexes are rebuilt, but stale ones would have to be detected.
         files.DeleteFile(PathIn(folder, first, SegmentFileName.OffsetIndex));
         files.DeleteFile(PathIn(folder, first, SegmentFileName.TimeIndex));
         foreach (var suffix in new[] { SegmentFileName.Log, SegmentFileName.OffsetIndex, SegmentFileName.TimeIndex })

@@ -1,13 +1,13 @@
 namespace ActorBroker.Log;
 
 /// <summary>What a compaction would do.</summary>
-/// <param name="From">Keys are looked for from here on; all before is compacted already.</param>
-/// <param name="To">End of the part in which they are looked for.</param>
+/// <param name="From">The first dirty offset, where key mapping starts.</param>
+/// <param name="To">The end of the range whose keys are mapped.</param>
 /// <param name="TombstonesEnd">Tombstones before it may go.</param>
 internal readonly record struct CleaningPlan(Offset From, Offset To, Offset TombstonesEnd)
 {
-    /// <param name="stable">Nothing from here on is certain to stay: it is not committed, or belongs to an open transaction.</param>
-    /// <returns>Null: nothing is worth it.</returns>
+    /// <param name="stable">The first offset that is uncommitted or belongs to an open transaction.</param>
+    /// <returns>Null if no compaction is due.</returns>
     public static CleaningPlan? Of(SegmentList segments, CleanMarks marks, Offset stable, CleaningRules rules, UpkeepTime time)
     {
         var from = Offset.Max(marks.To, segments.First.BaseOffset);

@@ -1,13 +1,12 @@
 namespace ActorBroker.Log;
 
-/// <summary>A part of a <see cref="LogCleaning"/> that any thread may carry out, while the log is written and read: it only reads files, and writes such as
-/// are not the log's yet.</summary>
-/// <remarks>Begun by the log's owner, carried out bit by bit, and given back to the owner.</remarks>
+/// <summary>A step of a <see cref="LogCleaning"/>. It can run on any thread while the log is in use, because it writes only staging files.</summary>
+/// <remarks>The log's owner creates the step, has it advanced incrementally, and completes it.</remarks>
 public abstract class CleaningStep : IDisposable
 {
-    /// <summary>Goes on for about so many bytes of the log.</summary>
-    /// <returns>False: it is done.</returns>
-    /// <exception cref="LogCorruptException">There are bytes that are not what was written.</exception>
+    /// <summary>Processes about the given number of bytes.</summary>
+    /// <returns>False when the step is complete.</returns>
+    /// <exception cref="LogCorruptException">A segment is corrupt.</exception>
     /// <exception cref="LogIOException">A disk operation failed.</exception>
     public abstract bool Advance(int bytes);
 

@@ -1,9 +1,9 @@
 namespace ActorBroker.Log;
 
-/// <summary>The part of a log that could be compacted now, and was not yet.</summary>
-/// <param name="End">Where it ends: no segment that grows, that is not durable or committed, or has records that are too young.</param>
-/// <param name="Bytes">Of the segments with such records.</param>
-/// <param name="CleanBytes">Of those before.</param>
+/// <summary>The uncompacted part of a log that is eligible for compaction.</summary>
+/// <param name="End">Excludes segments that are active, unflushed, uncommitted or within the minimum compaction lag.</param>
+/// <param name="Bytes">The size of the dirty segments.</param>
+/// <param name="CleanBytes">The size of the compacted segments before them.</param>
 /// <param name="OldestMs">Time of its first record, or of the first segment if that record has no usable one; −1: it is empty.</param>
 internal readonly record struct DirtyPart(Offset End, long Bytes, long CleanBytes, long OldestMs)
 {

@@ -2,10 +2,9 @@ using System.IO.Hashing;
 
 namespace ActorBroker.Log;
 
-/// <summary>The last offset of each key in a part of a log, in bounded memory: of a key only a hash of 128 bits is kept. Who finds two with the same one
-/// could as well have written the other.</summary>
+/// <summary>The last offset of each key in a part of a log. Only a 128-bit hash of each key is stored, to bound memory. A crafted collision gains nothing: its producer could overwrite the other key directly.</summary>
 /// <remarks>Owner: one <see cref="LogCleaning"/>. 24 bytes for each slot, three quarters of which are used at most.</remarks>
-/// <param name="keysMax">It takes so many keys.</param>
+/// <param name="keysMax">The capacity in keys.</param>
 internal sealed class KeyMap(int keysMax)
 {
     /// <summary>By index; an offset of 0 is stored as 1, and 0 says that a slot is free.</summary>
@@ -13,8 +12,8 @@ internal sealed class KeyMap(int keysMax)
 
     public int Count { get; private set; }
 
-    /// <summary>Notes a record. They come in the order of their offsets.</summary>
-    /// <returns>False: there is no room for another key.</returns>
+    /// <summary>Adds a record. Call in offset order.</summary>
+    /// <returns>False if the key is new and the map is full.</returns>
     public bool TryAdd(ReadOnlySpan<byte> key, Offset offset)
     {
         ref var slot = ref Find(key, out var hash);

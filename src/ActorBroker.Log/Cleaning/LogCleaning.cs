@@ -2,9 +2,8 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>One compaction of a log: notes the keys of what is new, then leaves out what they supersede, segment by segment.</summary>
-/// <remarks>Owner: the log's owner, which takes a step, has another thread carry it out, and gives it back, until there is none. Meanwhile the log
-/// may be written, read and lose its first segments.</remarks>
+/// <summary>One compaction of a log: maps the keys of the dirty part, then removes superseded records segment by segment.</summary>
+/// <remarks>The log's owner takes each step, runs it on another thread and completes it. Appends, reads and retention continue meanwhile.</remarks>
 public sealed class LogCleaning
 {
     private readonly ILogFiles _files;
@@ -40,10 +39,10 @@ public sealed class LogCleaning
 
     internal Offset FirstTombstone { get; private set; } = Offset.None;
 
-    /// <summary>The log has begun anew: what is under way is for nothing.</summary>
+    /// <summary>The compaction is abandoned, for example because the log was reset.</summary>
     internal bool IsVoid { get; set; }
 
-    /// <returns>Null: that was all.</returns>
+    /// <returns>Null if no steps remain.</returns>
     /// <exception cref="LogIOException">A file could not be opened.</exception>
     public CleaningStep? Next()
     {
@@ -60,7 +59,7 @@ public sealed class LogCleaning
             () => new CleanedSegment(_files, _folder.Folder, first, _border, _settings.IndexIntervalBytes, nowMs), mustWrite: _group.Count > 1);
     }
 
-    /// <summary>Takes note of a step that was carried out.</summary>
+    /// <summary>Applies the result of a finished step.</summary>
     /// <param name="firstBatch">Where the log's first batch begins now.</param>
     /// <param name="putInPlace">Changes the log's files.</param>
     internal void Complete(CleaningStep step, Offset firstBatch, Action<IReadOnlyList<Segment>, int> putInPlace)
@@ -80,7 +79,7 @@ public sealed class LogCleaning
         if (!rewritten.HasCleaned || firstBatch >= _at) return;
         if (firstBatch != _border && firstBatch > _group[0].BaseOffset)
         {
-            IsVoid = true;    // records were deleted up to here meanwhile, and what is left no longer begins where the log does
+            IsVoid = true;    // the log start moved into these segments meanwhile, so the rewritten batches no longer align with it
             return;
         }
 
@@ -89,7 +88,7 @@ public sealed class LogCleaning
         BytesFreed += before - rewritten.SizeInBytes;
     }
 
-    /// <summary>Small segments become one, when that is not mostly copying a large one again.</summary>
+    /// <summary>The number of small segments to merge. Skips a merge that would mostly copy one large segment.</summary>
     private int CountTogether(int index)
     {
         var (count, bytes, largest) = (0, 0L, 0L);

@@ -1,6 +1,6 @@
 namespace ActorBroker.Log;
 
-/// <summary>Notes the keys of one segment, from an offset on.</summary>
+/// <summary>Adds the keys of one segment to the key map, starting at an offset.</summary>
 internal sealed class MapStep : CleaningStep
 {
     private readonly SealedFile _segment;
@@ -13,10 +13,10 @@ internal sealed class MapStep : CleaningStep
     public MapStep(SealedFile segment, Offset from, KeyMap keys, AbortedRecords aborted) =>
         (_segment, _from, _keys, _aborted, _next, End) = (segment, from, keys, aborted, segment.BaseOffset, from);
 
-    /// <summary>All records before it are noted.</summary>
+    /// <summary>All records below this offset are mapped.</summary>
     public Offset End { get; private set; }
 
-    /// <summary>Nothing can be noted behind <see cref="End"/>: there is no room.</summary>
+    /// <summary>The key map filled up at <see cref="End"/>.</summary>
     public bool IsStopped { get; private set; }
 
     public override bool Advance(int bytes)

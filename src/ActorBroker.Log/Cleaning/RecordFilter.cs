@@ -1,9 +1,9 @@
 namespace ActorBroker.Log;
 
 /// <summary>Which records compaction leaves: the last one of each key, and tombstones and the markers of transactions for some time.</summary>
-/// <param name="start">Of the log: what is before it cannot be read any more.</param>
-/// <param name="tombstonesEnd">Tombstones before this offset go.</param>
-/// <param name="aborted">Its records go at once, and supersede nothing.</param>
+/// <param name="start">The log start offset.</param>
+/// <param name="tombstonesEnd">Tombstones below this offset are removed.</param>
+/// <param name="aborted">Aborted records are removed at once and supersede nothing.</param>
 /// <param name="lastOfProducers">Last offsets of the batches that producers wrote last.</param>
 internal sealed class RecordFilter(KeyMap keys, Offset start, Offset tombstonesEnd, AbortedRecords aborted, HashSet<Offset> lastOfProducers)
 {
@@ -12,7 +12,7 @@ internal sealed class RecordFilter(KeyMap keys, Offset start, Offset tombstonesE
 
     public bool IsAborted(BatchView batch) => aborted.Has(batch);
 
-    /// <param name="marker">All records of its transaction are plain data, or gone, in all replicas when it goes.</param>
+    /// <param name="marker">Removed only after all replicas have removed its transaction's records or made them non-transactional.</param>
     public bool KeepsMarker(BatchView marker) => marker.BaseOffset >= tombstonesEnd;
 
     public bool IsLastOfProducer(BatchView batch) => batch.ProducerId >= 0 && lastOfProducers.Contains(batch.LastOffset);

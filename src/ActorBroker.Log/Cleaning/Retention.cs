@@ -1,13 +1,13 @@
 namespace ActorBroker.Log;
 
-/// <summary>Which of the oldest segments may go (cleanup.policy contains delete).</summary>
+/// <summary>Selects the oldest segments for deletion (cleanup.policy contains delete).</summary>
 /// <remarks>Source: Kafka's retention.ms and retention.bytes. Whole segments only, from the oldest on, until the first that stays.</remarks>
 internal static class Retention
 {
     /// <summary>Number of segments from the first on that need not be kept; may be all of them.</summary>
-    /// <param name="age">Segments whose largest timestamp is longer ago may go; null: age does not matter.</param>
-    /// <param name="bytes">As long as this much is left, the oldest segment may go; null: size does not matter.</param>
-    /// <param name="highWatermark">Only segments wholly below may go.</param>
+    /// <param name="age">The retention time, measured from a segment's largest timestamp; null for unlimited.</param>
+    /// <param name="bytes">The oldest segment is deleted if at least this many bytes remain; null for unlimited.</param>
+    /// <param name="highWatermark">Only segments entirely below it are deleted.</param>
     public static int CountExpired(SegmentList segments, Offset start, TimeSpan? age, long? bytes, Offset highWatermark, UpkeepTime time)
     {
         Check.That(bytes is null or >= 0);
@@ -37,7 +37,7 @@ internal static class Retention
             : 0;
     }
 
-    /// <summary>Records without a time may be as young as the last write, and keep those beside them.</summary>
+    /// <summary>Records without a timestamp are dated by the segment's last write, and retain the whole segment.</summary>
     private static bool IsTooOld(SegmentList segments, int index, TimeSpan? age, UpkeepTime time) =>
         age is { TotalMilliseconds: var ageMs }
         && time.DeletionMs - NewestMs(segments, index, time) > ageMs

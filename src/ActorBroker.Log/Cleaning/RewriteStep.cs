@@ -1,8 +1,8 @@
 namespace ActorBroker.Log;
 
-/// <summary>Leaves out of some adjacent segments what is superseded. As long as nothing is, it only looks.</summary>
-/// <param name="begin">Makes what takes their place.</param>
-/// <param name="mustWrite">They become one in any case.</param>
+/// <summary>Removes superseded records from adjacent segments. Writes nothing until it finds something to remove.</summary>
+/// <param name="begin">Creates the replacement segment.</param>
+/// <param name="mustWrite">Merges the segments even if nothing is removed.</param>
 internal sealed class RewriteStep(IReadOnlyList<SealedFile> segments, RecordFilter filter, Func<CleanedSegment> begin, bool mustWrite) : CleaningStep
 {
     private CleanedSegment? _cleaned = mustWrite ? begin() : null;
@@ -10,7 +10,7 @@ internal sealed class RewriteStep(IReadOnlyList<SealedFile> segments, RecordFilt
     private int _position;
     private Offset _next = segments[0].BaseOffset;
 
-    /// <summary>Something went, or several became one: what is left is durable in a folder of its own.</summary>
+    /// <summary>Whether a replacement segment was written to the staging directory.</summary>
     public bool HasCleaned => _cleaned is not null;
 
     /// <summary>The first tombstone that is left; <see cref="Offset.None"/>: there is none.</summary>
@@ -51,20 +51,20 @@ internal sealed class RewriteStep(IReadOnlyList<SealedFile> segments, RecordFilt
         foreach (var segment in segments) segment.Dispose();
     }
 
-    /// <returns>False: something has to go, and nothing is written yet.</returns>
+    /// <returns>False if the batch must change but no replacement segment has been started.</returns>
     private bool Take(BatchView batch)
     {
         var isLast = filter.IsLastOfProducer(batch);
         if (batch is { IsControl: true, IsTransactional: true } || WaitingBatch.TryRead(batch, out _)) return TakeMarker(batch);
 
-        // What replicas wrote for themselves, and what covers offsets, is not worth writing all the others.
+        // Internal control batches and empty gap batches alone do not justify a rewrite.
         if (batch.IsControl || (batch.RecordCount == 0 && !isLast))
         {
             _cleaned?.Drop(batch);
             return true;
         }
 
-        // How a transaction ended cannot be told any more when its marker is gone: its records become plain ones.
+        // The outcome of a transaction is lost with its marker, so committed records are rewritten as non-transactional.
         if (batch.IsTransactional && _cleaned is null) return false;
         var isAborted = filter.IsAborted(batch);
         using var records = new RecordReader(batch);
@@ -72,7 +72,7 @@ internal sealed class RewriteStep(IReadOnlyList<SealedFile> segments, RecordFilt
         var (kept, left) = isAborted ? (0, batch.RecordCount) : Count(records, out firstTombstone);
         if (kept + left < batch.RecordCount || left == 0)
         {
-            // All stay, or nobody can read them.
+            // Keep the batch unchanged if all records are retained or it is unreadable.
             _cleaned?.Keep(batch.Bytes, isLast);
         }
         else if (_cleaned is null)
@@ -111,7 +111,7 @@ internal sealed class RewriteStep(IReadOnlyList<SealedFile> segments, RecordFilt
         return _cleaned is not null;
     }
 
-    /// <summary>Records that stay and that go; fewer than the batch has where it cannot be read.</summary>
+    /// <summary>Counts retained and removed records. The sum is below the record count if the batch is unreadable.</summary>
     private (int Kept, int Left) Count(RecordReader records, out Offset firstTombstone)
     {
         var (kept, left) = (0, 0);

@@ -2,7 +2,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>What a <see cref="CleaningStep"/> reads: a segment that grows no more. The file stays open, whatever becomes of the segment.</summary>
+/// <summary>A sealed segment that a <see cref="CleaningStep"/> reads. The file stays open even if the segment is deleted.</summary>
 internal sealed class SealedFile(Segment segment) : IDisposable
 {
     private readonly SharedFile _file = segment.ShareLog();

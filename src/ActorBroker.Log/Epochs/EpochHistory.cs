@@ -4,7 +4,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>Which leader epoch begins at which offset; both rise. Finds where two logs part.</summary>
+/// <summary>The leader epoch cache: the start offset of each epoch. Used to find where two logs diverge.</summary>
 /// <remarks>File <c>leader-epoch-checkpoint</c>, Kafka's text format: a line "0" (version), a line with the number of entries, a line
 /// "epoch startOffset" for each. It is written before the recovery point moves past an epoch's start; later epochs are found
 /// again in the batches. Owner: the log.</remarks>
@@ -18,7 +18,7 @@ internal sealed class EpochHistory(ILogFiles files, string folder)
 
     public string FilePath => Path.Combine(folder, FileName);
 
-    /// <summary>True when the file does not say what is known here.</summary>
+    /// <summary>Whether the file is out of date.</summary>
     public bool IsDirty { get; private set; }
 
     public LeaderEpoch Last => _entries.Count == 0 ? LeaderEpoch.None : _entries[^1].Epoch;
@@ -57,8 +57,7 @@ internal sealed class EpochHistory(ILogFiles files, string folder)
     /// <summary>Forgets epochs that begin at or after <paramref name="end"/>.</summary>
     public void TruncateTo(Offset end) => IsDirty |= _entries.RemoveAll(entry => entry.Start >= end) > 0;
 
-    /// <summary>The log begins at <paramref name="start"/> now: older epochs go, but for that of the last record before it, by which replicas tell
-    /// whether their logs agree there.</summary>
+    /// <summary>Removes epochs below the new log start offset, except that of the preceding record, which replicas use to detect divergence.</summary>
     public void LiftStart(Offset start)
     {
         var before = start + -1;
@@ -75,7 +74,7 @@ internal sealed class EpochHistory(ILogFiles files, string folder)
         _entries.Clear();
     }
 
-    /// <summary>Writes the file, durably, when it does not say what is known here.</summary>
+    /// <summary>Writes the file durably if it is out of date.</summary>
     public void Save()
     {
         if (!IsDirty) return;

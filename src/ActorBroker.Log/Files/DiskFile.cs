@@ -5,7 +5,7 @@ namespace ActorBroker.Log.Files;
 #pragma warning disable RS0030 // the implementation of ILogFiles for a real disk
 
 /// <summary>One file of <see cref="DiskFiles"/>: positioned reads and writes, no buffer of its own.</summary>
-/// <remarks>It rests, without a handle, when too many are open. Whoever uses the handle at that moment ends what it does, or tries again with the next one.</remarks>
+/// <remarks>The handle is evicted when too many files are open. A concurrent operation either completes or retries with a new handle.</remarks>
 internal sealed class DiskFile : ILogFile
 {
     private readonly OpenFiles _open;
@@ -151,7 +151,7 @@ internal sealed class DiskFile : ILogFile
         }
     }
 
-    /// <remarks>The kernel reports a lost write to one caller only. So flushes take turns, and all fail once one has.</remarks>
+    /// <remarks>The kernel reports a lost write to one caller only, so flushes are serialized and all fail after the first failure.</remarks>
     public void Flush()
     {
         if (!_isDurable) return;
@@ -187,7 +187,7 @@ internal sealed class DiskFile : ILogFile
         Interlocked.Exchange(ref _handle, null)?.Dispose();
     }
 
-    /// <summary>Gives the handle back, unless the file was used since it was last asked to.</summary>
+    /// <summary>Closes the handle unless the file was used since the last eviction attempt.</summary>
     public bool TryRest()
     {
         if (_wasUsed)
@@ -200,7 +200,7 @@ internal sealed class DiskFile : ILogFile
         return true;
     }
 
-    /// <summary>Gives the handle back. The next flush reports an error of closing it, which its own handle would not see.</summary>
+    /// <summary>Closes the handle. A close error is saved for the next flush, whose new handle would not see it.</summary>
     public void Rest()
     {
         using var handle = Interlocked.Exchange(ref _handle, null);
@@ -217,7 +217,7 @@ internal sealed class DiskFile : ILogFile
         return Volatile.Read(ref _handle) ?? OpenAgain();
     }
 
-    /// <summary>A file that was deleted meanwhile is gone: nothing is made in its place.</summary>
+    /// <summary>Reopens the file. Does not recreate it if it was deleted.</summary>
     private SafeFileHandle OpenAgain()
     {
         ObjectDisposedException.ThrowIf(_isClosed, this);
@@ -229,7 +229,7 @@ internal sealed class DiskFile : ILogFile
         }
 
         _open.Add(this);
-        if (_isClosed) Dispose();    // by somebody else, just now
+        if (_isClosed) Dispose();    // disposed concurrently
         return opened;
     }
 }

@@ -4,14 +4,14 @@ namespace ActorBroker.Log.Files;
 
 /// <summary>The real disk. The one place in the product that opens a file.</summary>
 /// <remarks>Safe from any thread: its state does not change. Messages name the file, what was tried and what the operating system said.</remarks>
-/// <param name="isDurable">False: nothing waits for the disk, since all files are deleted with this process. What is written can be read in any case.</param>
+/// <param name="isDurable">False skips fsync, for files that are deleted when the process exits.</param>
 /// <param name="openMax">Files that are open at a time; more are opened and closed as they are used.</param>
 public sealed class DiskFiles(bool isDurable = true, int openMax = int.MaxValue) : ILogFiles
 {
     /// <summary>Ending of a file that <see cref="Replace"/> has not finished; a crash may leave one behind.</summary>
     public const string TemporarySuffix = ".tmp";
 
-    /// <summary>Of Linux, random(4); other systems have nothing that stays the same when somebody sets the clock.</summary>
+    /// <summary>The Linux boot ID, see random(4). Other systems have no equivalent that survives a clock change.</summary>
     private const string BootFile = "/proc/sys/kernel/random/boot_id";
 
     private readonly OpenFiles _open = new(openMax);
@@ -86,7 +86,7 @@ public sealed class DiskFiles(bool isDurable = true, int openMax = int.MaxValue)
         if (Path.GetDirectoryName(path) is { Length: > 0 } folder) FlushFolder(folder);
     }
 
-    /// <summary>Turns every refusal of the operating system into the one exception that callers know.</summary>
+    /// <summary>Wraps operating system errors in <c>LogIOException</c>.</summary>
     internal static T Attempt<T>(string operation, string path, Func<string, T> work)
     {
         try
@@ -102,7 +102,7 @@ public sealed class DiskFiles(bool isDurable = true, int openMax = int.MaxValue)
     internal static LogIOException Refusal(string operation, string path, Exception cause) =>
         new($"{path}: cannot {operation}: {cause.Message}", path, cause);
 
-    // Readers and the janitor of another process (a backup, a person with a tool) may look at and unlink a file while it is open.
+    // Other processes, such as backup tools, may read or unlink a file while it is open.
     internal static Microsoft.Win32.SafeHandles.SafeFileHandle Handle(string path, FileMode mode) =>
         File.OpenHandle(path, mode, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
 

@@ -2,13 +2,13 @@ using System.Text;
 
 namespace ActorBroker.Log.Files;
 
-/// <summary>Names for what becomes of a log's folder.</summary>
+/// <summary>Builds the names of renamed log directories.</summary>
 public static class FolderName
 {
-    /// <summary>What usual file systems take, in bytes. The folder of a topic with the longest name comes close.</summary>
+    /// <summary>The name limit of common file systems, in bytes. The longest topic name comes close to it.</summary>
     private const int BytesMax = 255;
 
-    /// <summary>The folder's path with an ending behind it. A name that would be too long loses its last characters to a checksum of the whole.</summary>
+    /// <summary>Appends a suffix to the path. If the name would be too long, a checksum replaces its last characters.</summary>
     /// <param name="folder">Its name is ASCII.</param>
     public static string WithEnding(string folder, string ending)
     {

@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 namespace ActorBroker.Log.Files;
 
 /// <summary>Writes many buffers to one place in a file with one system call, without allocating.</summary>
-/// <remarks>The framework's own gathering write does the same but allocates 40 bytes a buffer, on the hottest path there is.</remarks>
+/// <remarks>The framework's gathering write allocates 40 bytes per buffer, and this is the hottest path.</remarks>
 internal static unsafe partial class GatherWrite
 {
     /// <summary>Buffers per call: half of what Linux takes (IOV_MAX), so that the list fits 8 KiB of stack.</summary>
@@ -16,7 +16,7 @@ internal static unsafe partial class GatherWrite
     /// <summary>Whether this system's pwritev(2) is known to look as declared here.</summary>
     public static bool IsAvailable => OperatingSystem.IsLinux() && Environment.Is64BitProcess;
 
-    /// <exception cref="IOException">The system refused; what is in the range is unknown.</exception>
+    /// <exception cref="IOException">The write failed; the content of the range is unknown.</exception>
     public static void Write(SafeFileHandle handle, IReadOnlyList<ReadOnlyMemory<byte>> buffers, long position)
     {
         Check.That(IsAvailable);
@@ -65,7 +65,7 @@ internal static unsafe partial class GatherWrite
 
             if (written == 0) throw new IOException("the system wrote nothing");
 
-            // The disk may take less than all, as when it fills up: the next call then says why.
+            // A write may be partial, for example when the disk fills up. The next call then returns the error.
             (position, left) = (position + written, left - written);
             for (; count > 0 && (nuint)written >= vectors->Length; vectors++, count--) written -= (nint)vectors->Length;
             if (count == 0) continue;

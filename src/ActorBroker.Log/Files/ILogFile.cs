@@ -2,14 +2,14 @@ namespace ActorBroker.Log.Files;
 
 /// <summary>One open file. Positions and sizes are bytes.</summary>
 /// <remarks>Owned by one log; only <see cref="Flush"/> may be called from another thread than the owner's.
-/// Every member throws <see cref="LogIOException"/> when the disk refuses.</remarks>
+/// Every member throws <see cref="LogIOException"/> on an I/O error.</remarks>
 public interface ILogFile : IDisposable
 {
     string Path { get; }
 
     long Length { get; }
 
-    /// <summary>When the file was last changed, as the disk tells it: milliseconds since 1970, UTC.</summary>
+    /// <summary>The file's modification time in milliseconds since 1970, UTC.</summary>
     long LastWriteMs { get; }
 
     /// <summary>Reads up to <paramref name="buffer"/>.Length bytes from <paramref name="position"/>; fewer only at the end of the file.</summary>
@@ -21,7 +21,7 @@ public interface ILogFile : IDisposable
     /// <summary>Writes the buffers back to back with as few system calls as possible.</summary>
     void Write(IReadOnlyList<ReadOnlyMemory<byte>> buffers, long position);
 
-    /// <summary>Cuts or extends the file.</summary>
+    /// <summary>Truncates or extends the file.</summary>
     void SetLength(long length);
 
     /// <summary>Makes everything written so far durable (fsync). Safe from any thread while the file is open.</summary>

@@ -1,8 +1,7 @@
 namespace ActorBroker.Log.Files;
 
-/// <summary>The disk as the broker sees it: the one place through which files are opened, so that a test or a
-/// simulation can put its own disk in place.</summary>
-/// <remarks>Safe from any thread. Every member throws <see cref="LogIOException"/> when the disk refuses.</remarks>
+/// <summary>The broker's file system abstraction, which tests and the simulation replace.</summary>
+/// <remarks>Thread-safe. Every member throws <see cref="LogIOException"/> on an I/O error.</remarks>
 public interface ILogFiles
 {
     /// <summary>Identifies the machine's current boot; a change means that unflushed writes may be lost. Null if unavailable.</summary>

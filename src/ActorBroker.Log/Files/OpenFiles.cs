@@ -1,13 +1,13 @@
 namespace ActorBroker.Log.Files;
 
-/// <summary>Keeps the files that a process has open at a time below a limit: the one that was not used for longest is closed, and opened again when it is needed.</summary>
-/// <remarks>Safe from any thread. It costs nothing to use a file that is open.</remarks>
-/// <param name="max">Files; one more for each thread that is just opening one.</param>
+/// <summary>Limits the number of open files by closing one that was not used recently. It is reopened on demand.</summary>
+/// <remarks>Thread-safe. Using an open file takes no lock.</remarks>
+/// <param name="max">The limit, which each thread that is opening a file may exceed by one.</param>
 internal sealed class OpenFiles(int max)
 {
     private readonly Lock _gate = new();
 
-    /// <summary>Those that were looked at last are the last ones.</summary>
+    /// <summary>In eviction order.</summary>
     private readonly LinkedList<DiskFile> _files = [];
 
     public int Count => _files.Count;
@@ -29,7 +29,7 @@ internal sealed class OpenFiles(int max)
         }
     }
 
-    /// <summary>Gives each file that was used since the last look another round.</summary>
+    /// <summary>Second-chance eviction: a file that was used since the last pass moves to the end of the list.</summary>
     private void CloseOne()
     {
         for (var left = _files.Count; left > 0; left--)

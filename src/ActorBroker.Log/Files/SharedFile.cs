@@ -1,7 +1,7 @@
 namespace ActorBroker.Log.Files;
 
-/// <summary>An open file with a count of its users, so that a flush on another thread may outlive the log's interest in the file.</summary>
-/// <remarks>The log holds one use and every flush ticket one; whoever gives the last one back closes the file. Only this counting is thread-safe.</remarks>
+/// <summary>A reference-counted open file, so that a flush on another thread can finish after the log has released it.</summary>
+/// <remarks>The log and each flush ticket hold one reference. Only the counting is thread-safe.</remarks>
 internal sealed class SharedFile(ILogFile file)
 {
     private int _users = 1;

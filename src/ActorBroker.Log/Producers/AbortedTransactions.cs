@@ -4,7 +4,7 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Log;
 
 /// <summary>The aborted transactions of a log, in a file beside its segments, by the offsets of their markers.</summary>
-/// <remarks>Owner: the log. The file says nothing that the log does not: what a crash took of it is made again with the producer table, whose snapshots note how far it went.
+/// <remarks>Owner: the log. Entries lost in a crash are rebuilt from the log with the producer table, whose snapshots record the last entry.
 /// Big endian; also drawn in README, "Aborted transactions".
 /// <code>
 ///  0  8  producer id
@@ -19,7 +19,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
 
     private const int EntryBytes = 36;
 
-    /// <summary>So much of the file may be about what the log has deleted, and more when that is less than half of it.</summary>
+    /// <summary>The file is rewritten once obsolete entries exceed both this size and half of the file.</summary>
     private const int DeadBytesMax = 64 * ByteSizes.KiB;
 
     private SharedFile? _file;
@@ -29,7 +29,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
     /// <summary>Offset of the last one's marker; <see cref="Offset.None"/>: there is none.</summary>
     public Offset Newest => Count == 0 ? Offset.None : Read(Count - 1, out _).Last;
 
-    /// <summary>Most logs have none, and no file for them.</summary>
+    /// <summary>Most logs have no aborted transactions and no file.</summary>
     private int Count
     {
         get
@@ -71,7 +71,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
         return found;
     }
 
-    /// <summary>After a crash: cuts off what did not reach the disk as it was written.</summary>
+    /// <summary>Truncates the file at the first invalid entry after a crash.</summary>
     public void Repair()
     {
         var whole = 0;
@@ -81,7 +81,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
         _count = whole;
     }
 
-    /// <summary>Forgets those whose marker is at or behind an offset.</summary>
+    /// <summary>Removes the entries whose marker is at or after an offset.</summary>
     public void TruncateTo(Offset end)
     {
         if (Count == 0 || FirstFrom(end) is var kept && kept == Count) return;
@@ -89,7 +89,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
         _count = kept;
     }
 
-    /// <summary>Forgets those that the log has deleted, when it is worth writing the others again. The last one stays in any case.</summary>
+    /// <summary>Removes entries below the log start offset if there are enough to justify a rewrite. Always keeps the last one.</summary>
     public void DeleteBefore(Offset start)
     {
         if (Count * EntryBytes <= DeadBytesMax || Math.Min(FirstFrom(start), Count - 1) is var dead && (dead * EntryBytes <= DeadBytesMax || dead < Count / 2)) return;
@@ -121,7 +121,7 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
         _file = null;
     }
 
-    /// <summary>Place of the first one with a marker at or behind an offset.</summary>
+    /// <summary>The index of the first entry whose marker is at or after an offset.</summary>
     private int FirstFrom(Offset offset)
     {
         var (low, high) = (0, Count);

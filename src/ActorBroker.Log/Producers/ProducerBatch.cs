@@ -1,6 +1,6 @@
 namespace ActorBroker.Log;
 
-/// <summary>One of a producer's last batches, kept so that sending it again can be answered.</summary>
+/// <summary>One of a producer's last batches, kept to detect retries.</summary>
 internal readonly record struct ProducerBatch(int FirstSequence, int LastSequence, Offset BaseOffset, Offset LastOffset, long Timestamp)
 {
     /// <summary>Sequence numbers wrap around to 0 after <see cref="int.MaxValue"/>.</summary>

@@ -68,7 +68,7 @@ internal static class ProducerSnapshot
             return false;
         }
 
-        // What the snapshot covers is not looked at again: the other file must have all of it.
+        // Batches below the snapshot are not replayed, so the aborted transaction file must already cover them.
         var newestAborted = (aborted ?? table.Aborted)?.Newest ?? Offset.None;
         if (version > FirstVersion && BinaryPrimitives.ReadInt64BigEndian(bytes[18..]) > newestAborted.Value) return false;
 

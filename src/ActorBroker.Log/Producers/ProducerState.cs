@@ -48,13 +48,13 @@ internal sealed class ProducerState(long producerId, short epoch)
     public bool IsBefore(Offset copiedEnd) => copiedEnd > Offset.Zero && TransactionStart == Offset.None && LastEndAt < copiedEnd
         && (BatchCount == 0 || _batches[BatchCount - 1].BaseOffset < copiedEnd);
 
-    /// <summary>Decides about a client's batch: the table of Kafka's idempotent producer.</summary>
+    /// <summary>Validates a client's batch by the rules of Kafka's idempotent producer.</summary>
     /// <param name="original">The batch that was sent before, for <see cref="AppendVerdict.Duplicate"/>.</param>
     public AppendVerdict Judge(short epoch, int firstSequence, int lastSequence, out ProducerBatch original, Offset copiedEnd = default)
     {
         original = default;
         if (epoch < Epoch) return AppendVerdict.InvalidProducerEpoch;
-        if (firstSequence < 0) return AppendVerdict.Appended;    // a coordinator's, which writes in order
+        if (firstSequence < 0) return AppendVerdict.Appended;    // written by a coordinator, which writes in order
         if (epoch > Epoch) return firstSequence == 0 ? AppendVerdict.Appended : AppendVerdict.OutOfOrderSequence;
         for (var i = 0; i < BatchCount; i++)
         {
@@ -86,8 +86,8 @@ internal sealed class ProducerState(long producerId, short epoch)
         return false;
     }
 
-    /// <summary>Decides about the marker that is to end the producer's transaction.</summary>
-    /// <param name="original">The marker that did, for <see cref="AppendVerdict.Duplicate"/>.</param>
+    /// <summary>Validates a transaction marker.</summary>
+    /// <param name="original">The stored marker, for <see cref="AppendVerdict.Duplicate"/>.</param>
     public AppendVerdict Judge(short epoch, TransactionEnd end, out ProducerBatch original, Offset copiedEnd = default)
     {
         original = new ProducerBatch(NoSequence, NoSequence, LastEndAt, LastEndAt, -1);
@@ -125,7 +125,7 @@ internal sealed class ProducerState(long producerId, short epoch)
         }
     }
 
-    /// <summary>Puts back what a snapshot says.</summary>
+    /// <summary>Restores the state from a snapshot.</summary>
     public void Restore(int lastSequence, long lastWriteMs, Offset transactionStart, (long Number, Offset At) lastEnd, ReadOnlySpan<ProducerBatch> batches)
     {
         (LastEnd, LastEndAt) = lastEnd;
@@ -134,7 +134,7 @@ internal sealed class ProducerState(long producerId, short epoch)
         for (var i = 0; i < batches.Length; i++) _batches[i] = batches[i];
     }
 
-    /// <summary>What the batches from an offset on do not tell; null if that is nothing.</summary>
+    /// <summary>The state that replaying from an offset would not restore, or null if there is none.</summary>
     /// <param name="offset">At most the last stable offset, so no transaction from before it is open.</param>
     public ProducerState? Before(Offset offset)
     {
@@ -150,7 +150,7 @@ internal sealed class ProducerState(long producerId, short epoch)
 
     private static int Following(int sequence) => sequence == int.MaxValue ? 0 : sequence + 1;
 
-    // Replicated batches are the leader's decision, so an epoch that goes back is taken over as well.
+    // The leader has already validated replicated batches, so even a lower epoch is accepted.
     private void StartEpoch(short epoch)
     {
         if (epoch == Epoch) return;

@@ -3,13 +3,13 @@ namespace ActorBroker.Log;
 /// <summary>The idempotent and transactional producers that wrote to this log.</summary>
 /// <remarks>Grows with the producers that wrote within the expiry time, up to <see cref="LogSettings.ProducersMax"/>; a full table forgets
 /// those that wrote longest ago, unless their transaction is open. Owner: the log.</remarks>
-/// <param name="aborted">Gets the transactions that were aborted; null: nobody wants to know.</param>
+/// <param name="aborted">Receives the aborted transactions; null if they are not tracked.</param>
 internal sealed class ProducerTable(AbortedTransactions? aborted = null)
 {
-    /// <summary>Below this many producers a sweep is not worth its while outside of rolls.</summary>
+    /// <summary>Below this count, producers are not swept except when a segment rolls.</summary>
     private const int SweepCountMin = 1024;
 
-    /// <summary>When the table is full a tenth of it goes at once, so that sorting by age is paid for by many new producers.</summary>
+    /// <summary>A full table evicts a tenth of its producers at once, to amortize the sort.</summary>
     private const int EvictedPart = 10;
 
     private readonly Dictionary<long, ProducerState> _producers = [];
@@ -35,7 +35,7 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
     /// <summary>Last offset of the batch that each producer wrote last.</summary>
     public HashSet<Offset> LastOffsets() => [.. _producers.Values.Where(producer => producer.BatchCount > 0).Select(producer => producer[producer.BatchCount - 1].LastOffset)];
 
-    /// <summary>Decides about a client's batch, without changing anything.</summary>
+    /// <summary>Validates a client's batch without changing any state.</summary>
     public AppendVerdict Judge(BatchView batch, bool isAfterUnwritten, long nowMs, TimeSpan expiry, out ProducerBatch original)
     {
         original = default;
@@ -53,7 +53,7 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
 
     /// <summary>Remembers a batch that has its offsets: one just staged, or one found in the log.</summary>
     /// <param name="batch">Of any kind; those without a producer id leave no trace.</param>
-    /// <param name="time">The clock's: expiry does not trust the producers' clocks.</param>
+    /// <param name="time">The broker's time, because expiry must not depend on producers' clocks.</param>
     public void Note(BatchView batch, UpkeepTime time, LogSettings settings)
     {
         if (batch.ProducerId < 0) return;
@@ -103,7 +103,7 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
         _open = null;
     }
 
-    /// <summary>Forgets producers that wrote nothing for <paramref name="expiry"/>. One with an open transaction stays: its end is yet to come.</summary>
+    /// <summary>Removes producers that have been idle for <paramref name="expiry"/>, unless they have an open transaction.</summary>
     public void Expire(long nowMs, TimeSpan expiry)
     {
         foreach (var (producerId, state) in _producers)

@@ -10,7 +10,7 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
     /// <summary>The second newest is there for a truncation that goes back before the newest.</summary>
     private const int SnapshotsMax = 2;
 
-    /// <summary>Offsets, the newest last; null: not looked for yet.</summary>
+    /// <summary>The snapshot offsets in ascending order; null until the directory is listed.</summary>
     private List<Offset>? _found;
 
     /// <summary>The newest that is known to be on the disk, with the log up to it. It stays until a newer one is.</summary>
@@ -96,7 +96,6 @@ internal sealed class SnapshotStore(ILogFiles files, string folder)
         return Offset.None;
     }
 
-    /// <summary>Deletes all snapshots: what they tell of is gone.</summary>
     public void Clear()
     {
         while (Found.Count > 0) Remove(Found.Count - 1);

@@ -1,6 +1,6 @@
 namespace ActorBroker.Log;
 
-/// <summary>What the marker says that ends a producer's transaction in a partition.</summary>
+/// <summary>The content of a transaction marker.</summary>
 /// <param name="Number">Higher for each transaction of the producer, and the same when the marker is sent again; −1: the marker has none.</param>
 internal readonly record struct TransactionEnd(bool IsCommitted, long Number)
 {

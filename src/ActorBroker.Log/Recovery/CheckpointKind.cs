@@ -12,14 +12,13 @@ internal enum CheckpointKind : byte
     /// <summary>Five values: end offset, base offset of the last segment, sizes of its log, offset index and time index.</summary>
     CleanClose = 3,
 
-    /// <summary>See <see cref="CleanMarks"/>: the offset up to which the log is compacted, the first tombstone before it, and eight times an offset and
-    /// since when the log is compacted up to there, in ms since 1970; zeros where there are fewer.</summary>
+    /// <summary>See <see cref="CleanMarks"/>: the compacted offset, the first tombstone below it, and eight pairs of an offset and its compaction time in ms since 1970, padded with zeros.</summary>
     Cleaned = 4,
 
-    /// <summary>Two values: the first offset of a compacted segment that is taking its place, and the one after its last.</summary>
+    /// <summary>Two values: the base and end offsets of a compacted segment that is being swapped in.</summary>
     Swap = 5,
 
-    /// <summary>One value: no record waits before this offset. Without the file none does at all.</summary>
+    /// <summary>One value: no delayed record is pending below this offset. Without the file, none is pending.</summary>
     Waiting = 6,
 
     /// <summary>Three values: see <see cref="SmallLogClose"/>.</summary>

@@ -1,11 +1,9 @@
 namespace ActorBroker.Log;
 
-/// <summary>Whether the epochs that the file names are those of the batches. Its text has no checksum, and an epoch that is too high would
-/// make every leader's batch look like one of the past.</summary>
+/// <summary>Verifies the epoch checkpoint against the batches. The file has no checksum, and an epoch that is too high would make every leader's batch appear stale.</summary>
 internal static class EpochCheck
 {
-    /// <summary>Looks at the batches on both sides of each border, and at the last: epochs rise in a log, so what is between is right as well.
-    /// Two headers for each epoch.</summary>
+    /// <summary>Checks the batches on both sides of each epoch boundary, and the last batch. That suffices because epochs only increase.</summary>
     /// <param name="start">Of the log; a batch before it may be there, and its epoch forgotten.</param>
     /// <exception cref="LogCorruptException">A batch could not be found.</exception>
     public static bool Agrees(EpochHistory epochs, IReadOnlyList<Segment> segments, Offset start)
@@ -17,7 +15,7 @@ internal static class EpochCheck
         {
             var (epoch, from) = epochs[i];
 
-            // Offsets that were deleted cannot be looked at.
+            // Deleted offsets cannot be checked.
             if (from <= first && i == 0) continue;
             if (i == 0 && from > start) return false;
             if (from > end || (from == end && from > start)) return false;

@@ -2,7 +2,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>Knows what is on the disk: begins flushes, takes note of those that ran, and writes the recovery point now and then.</summary>
+/// <summary>Tracks flushes and periodically writes the recovery point.</summary>
 /// <remarks>Owner: the log.</remarks>
 internal sealed class FlushProgress(
     ILogFiles files, string folder, SegmentList segments, LogOffsets offsets, EpochHistory epochs, LogCheckpoints checkpoints,
@@ -29,7 +29,7 @@ internal sealed class FlushProgress(
         };
     }
 
-    /// <summary>Takes note of a flush; one that began before a truncation says nothing any more.</summary>
+    /// <summary>Records a completed flush, unless it began before a truncation.</summary>
     public void Complete(FlushTicket ticket)
     {
         Check.That(ticket.IsDone);
@@ -64,7 +64,7 @@ internal sealed class FlushProgress(
 
     public void Rolled() => _rolledSincePoint = true;
 
-    /// <summary>The log was cut: what flushes under way found says nothing about what comes in its place.</summary>
+    /// <summary>Invalidates the flushes in progress after a truncation.</summary>
     public void Forget() => (_generation, _bytesSincePoint) = (_generation + 1, 0);
 
     public void FlushFolder()

@@ -2,7 +2,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>What is in a log's folder, by name. Files whose names we do not write are somebody else's and left alone.</summary>
+/// <summary>The files in a log's directory. Files with unknown names are ignored.</summary>
 internal sealed class FolderInventory
 {
     private FolderInventory()
@@ -18,7 +18,7 @@ internal sealed class FolderInventory
     /// <summary>Base offsets for which there is an index file but no log file.</summary>
     public SortedSet<Offset> OrphanedIndexes { get; } = [];
 
-    /// <summary>Names of files that a crash left between two steps of ours.</summary>
+    /// <summary>Names of temporary files that a crash left behind.</summary>
     public List<string> Leftovers { get; } = [];
 
     public static FolderInventory Read(ILogFiles files, string folder)

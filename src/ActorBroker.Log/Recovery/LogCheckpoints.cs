@@ -9,7 +9,7 @@ internal sealed class LogCheckpoints(ILogFiles files, string folder)
     public const string LogStartName = "log-start.checkpoint";
     public const string CleanCloseName = "clean-close.checkpoint";
 
-    /// <summary>No log gets there: what claims to lie behind it is damage, and there is always room for records.</summary>
+    /// <summary>A larger offset indicates corruption. The limit also leaves room for appends without overflow.</summary>
     private const long OffsetMax = long.MaxValue >> 1;
 
     private long _writtenStart = -1;
@@ -147,6 +147,6 @@ internal sealed class LogCheckpoints(ILogFiles files, string folder)
         }
     }
 
-    /// <summary>Made anew each time: it is rarely asked for, and there may be very many logs.</summary>
+    /// <summary>Not cached, because it is rarely needed and a node may have very many logs.</summary>
     private string PathOf(string name) => Path.Combine(folder, name);
 }

@@ -2,7 +2,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>Opens a log's folder: first looks and decides, changing nothing; then repairs what a crash may leave; then loads.</summary>
+/// <summary>Opens a log in three phases: read-only inspection, repair of crash damage, and loading.</summary>
 /// <remarks>The rules are in README, "Recovery".</remarks>
 internal sealed class LogOpener
 {
@@ -31,7 +31,7 @@ internal sealed class LogOpener
     }
 
     /// <exception cref="LogCorruptException">Damage that no crash explains; nothing was changed.</exception>
-    /// <exception cref="LogIOException">The disk refused.</exception>
+    /// <exception cref="LogIOException">A disk operation failed.</exception>
     public OpenedLog Open()
     {
         try
@@ -178,10 +178,10 @@ internal sealed class LogOpener
         return file.Length;
     }
 
-    /// <summary>Looks at everything from the recovery point on; what is before it need only hang together.</summary>
+    /// <summary>Verifies all batches from the recovery point on. Earlier segments get only a consistency check.</summary>
     private void Scan(Offset recoveryPoint, Offset start)
     {
-        _epochs.TruncateTo(Offset.Max(recoveryPoint, start));    // of what is before the start, nothing but the file knows
+        _epochs.TruncateTo(Offset.Max(recoveryPoint, start));    // only the file has the epochs below the log start offset
 
         // With the segment of the last flushed record: it may have been sealed since, and its indexes not flushed.
         var first = Math.Max(0, _inventory.Segments.FindLastIndex(segment => segment.BaseOffset < recoveryPoint));
@@ -220,8 +220,7 @@ internal sealed class LogOpener
     private Segment NewSegment(Offset baseOffset, Offset end, int size, bool isNew) =>
         new(_files, _folder, baseOffset, end, size, _settings.IndexIntervalBytes, _clock.GetUtcNow().ToUnixTimeMilliseconds(), isNew);
 
-    /// <summary>A segment that was flushed: the end of its index must lead to the end of its file, else its batches are walked and the
-    /// index is made again.</summary>
+    /// <summary>Checks that a flushed segment's index leads to the end of its file. If not, scans the batches and schedules an index rebuild.</summary>
     private void CheckSealed(Segment segment)
     {
         if (IndexCheck.LeadsToTheEnd(_files, segment, _settings.IndexIntervalBytes)) return;
@@ -243,7 +242,7 @@ internal sealed class LogOpener
         _rebuilt.Add(Path.GetFileName(segment.Times.File.Path));
     }
 
-    /// <summary>First changes to the disk: cuts the torn tail, puts what no longer joins on aside, clears leftovers, and makes the rest durable.</summary>
+    /// <summary>The first phase that writes: truncates the torn tail, sets later segments aside, deletes leftovers and flushes.</summary>
     private void Repair(Offset end, Offset start)
     {
         Check.That(_scan is not null);
@@ -277,8 +276,7 @@ internal sealed class LogOpener
         _checkpoints.RaiseRecoveryPoint(end);
     }
 
-    /// <summary>The batches have the last word, unless they know an epoch later than the file: that was written before they were flushed, so the
-    /// epoch of a batch is damaged, which no checksum covers.</summary>
+    /// <summary>Rebuilds the epochs from the batches. The file is written before its batches are flushed, so a later epoch in a batch means corruption: the CRC does not cover that field.</summary>
     private void CorrectEpochs(bool isClean)
     {
         var (last, isLast) = (_epochs.Last, EpochCheck.IsInLog(_epochs, _segments));
@@ -312,7 +310,7 @@ internal sealed class LogOpener
         var segments = new SegmentList(_files, _folder, _clock, _segments);
         if (end < start)
         {
-            // The start had moved past what survived: nothing below it counts.
+            // The log start offset is beyond the surviving records.
             snapshots.KeepOnly(start);
             segments.StartOver(start, _settings);
             end = start;
@@ -330,7 +328,7 @@ internal sealed class LogOpener
             hasCleanMarker = false;
         }
 
-        // A snapshot of what was cut must not come back when the log has grown past it again.
+        // A deleted snapshot of truncated batches must not reappear after the log has grown past it again.
         if (!isClean) _files.FlushFolder(_folder);
         var hasCut = _scan?.Reason is not null;
         var report = new RecoveryReport(

@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>Everything that opening a folder yields.</summary>
-/// <param name="HasCleanMarker">The marker of the last clean close is still there: it goes before the first change.</param>
+/// <param name="HasCleanMarker">The clean-close marker still exists, and must be invalidated before the first change.</param>
 internal sealed record OpenedLog(
     SegmentList Segments,
     LogOffsets Offsets,

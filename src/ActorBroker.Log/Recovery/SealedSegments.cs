@@ -3,7 +3,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>What a log with very many segments notes of them when it is closed, so that its next opening need not look into each, nor the first search for a time.</summary>
+/// <summary>A summary of the sealed segments, written at close so that opening and the first timestamp search need not read each one.</summary>
 /// <remarks>Of use only together with the marker of the same clean close. Big endian.
 /// <code>
 /// segments.checkpoint   magic "ABSS" 4 | version 1 | end of the log 8 | number 4 | segments | CRC-32C of all before 4
@@ -13,7 +13,7 @@ internal static class SealedSegments
 {
     public const string FileName = "segments.checkpoint";
 
-    /// <summary>Fewer are looked at in no time.</summary>
+    /// <summary>Fewer segments are quick to check directly.</summary>
     private const int CountMin = 100;
 
     private const uint Magic = 0x41425353;
@@ -22,7 +22,7 @@ internal static class SealedSegments
     private const int EntryBytes = 28;
     private const int CrcBytes = 4;
 
-    /// <summary>Durable. Takes an older note away where there is nothing to note.</summary>
+    /// <summary>Durably writes the summary, or deletes it if there are too few segments.</summary>
     public static void Write(ILogFiles files, string folder, SegmentList segments)
     {
         var path = Path.Combine(folder, FileName);
@@ -52,7 +52,7 @@ internal static class SealedSegments
         files.Replace(path, bytes);
     }
 
-    /// <summary>Whether all sealed segments are as they were noted. Then they know their times.</summary>
+    /// <summary>If all sealed segments match the summary, sets their max timestamps from it and returns true.</summary>
     /// <param name="segments">Of a log that was closed cleanly; the last one is not sealed.</param>
     public static bool TryTrust(ILogFiles files, string folder, IReadOnlyList<Segment> segments)
     {

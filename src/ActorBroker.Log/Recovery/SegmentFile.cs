@@ -2,7 +2,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>A segment as the folder shows it, before anything in it is believed.</summary>
+/// <summary>A segment file whose content has not been verified.</summary>
 internal readonly record struct SegmentFile(string Path, Offset BaseOffset, int SizeInBytes)
 {
     public static SegmentFile Read(ILogFiles files, string folder, Offset baseOffset)

@@ -4,7 +4,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>Tells a torn tail, which is cut, from damage in the middle of a log, which is never touched.</summary>
+/// <summary>Distinguishes a torn tail, which is truncated, from corruption inside a log, which is left untouched.</summary>
 /// <remarks>A power loss takes any of the sectors that were not flushed. The log only ever appends, and truncation is flushed at once,
 /// so a lost sector of a log file reads as zeros, or the file is shorter. Hence, for the first bytes that are not a batch:
 /// before the recovery point it is damage; if nothing valid follows, it is the torn tail; if a valid batch follows,
@@ -14,13 +14,13 @@ internal static class TailDamage
     /// <summary>The unit in which disks lose data; larger ones are multiples of it.</summary>
     private const int SectorBytes = 512;
 
-    /// <summary>Bytes of candidates whose CRC is computed for each byte of the damaged tail: a tail full of headers that lie costs no more.</summary>
+    /// <summary>Limits the bytes checksummed per byte of damaged tail, so that a tail full of false headers stays cheap.</summary>
     private const int CheckedBytesPerByte = 4;
 
-    /// <summary>Returns when the tail from <paramref name="position"/> on may be cut.</summary>
+    /// <summary>Returns only if the tail from <paramref name="position"/> on may be truncated.</summary>
     /// <param name="expected">Offset that the batch at <paramref name="position"/> must have.</param>
     /// <param name="problem">What is wrong there, for the message.</param>
-    /// <exception cref="LogCorruptException">It may not.</exception>
+    /// <exception cref="LogCorruptException">The damage is not a torn tail.</exception>
     public static void Judge(ILogFile file, int size, int position, Offset expected, string problem, bool isBelowRecoveryPoint, bool isLast)
     {
         if (isBelowRecoveryPoint) throw new LogCorruptException(file.Path, position, $"{problem}; offset {expected} was flushed before");

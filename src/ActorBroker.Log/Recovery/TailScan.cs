@@ -6,13 +6,13 @@ namespace ActorBroker.Log;
 /// <remarks>Changes nothing on the disk.</remarks>
 internal sealed class TailScan(ILogFiles files, FolderInventory inventory, Offset recoveryPoint, EpochHistory epochs)
 {
-    /// <summary>Offset after the last batch that counts.</summary>
+    /// <summary>The offset after the last valid batch.</summary>
     public Offset End { get; private set; }
 
     /// <summary>Index of the segment that is the last one now.</summary>
     public int LastSegment { get; private set; }
 
-    /// <summary>Bytes of that segment that count.</summary>
+    /// <summary>The number of valid bytes in that segment.</summary>
     public int Position { get; private set; }
 
     /// <summary>Why the log ends there; null when its files end there too.</summary>
@@ -65,7 +65,7 @@ internal sealed class TailScan(ILogFiles files, FolderInventory inventory, Offse
                 BytesScanned += batch.SizeInBytes;
             }
 
-            // The file knew those that were flushed before they were.
+            // The epochs of flushed batches are already in the checkpoint, which is written first.
             if (knowsNone || walk.NextOffset > recoveryPoint) epochs.Assign(walk.Current.Epoch, walk.Current.BaseOffset);
         }
 

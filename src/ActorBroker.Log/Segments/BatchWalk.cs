@@ -3,11 +3,11 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>Steps from batch to batch through a segment file, doubting each header before following it.</summary>
+/// <summary>Iterates over the batches of a segment file, validating each header.</summary>
 /// <remarks>Reads in chunks into a pooled buffer that <see cref="Dispose"/> gives back; allocates nothing.</remarks>
 internal ref struct BatchWalk
 {
-    /// <summary>Chunk for finding one batch near a position: the default index interval and some.</summary>
+    /// <summary>The chunk size for finding a batch near a position: twice the default index interval.</summary>
     public const int NearbyChunkBytes = 8 * ByteSizes.KiB;
 
     /// <summary>Chunk for reading a whole file.</summary>
@@ -24,7 +24,7 @@ internal ref struct BatchWalk
 
     /// <param name="file">The segment's log file.</param>
     /// <param name="from">Position of a batch.</param>
-    /// <param name="end">Size of the file as far as it counts.</param>
+    /// <param name="end">The number of valid bytes in the file.</param>
     /// <param name="expected">Base offset of the batch at <paramref name="from"/>; <see cref="Offset.None"/> when not known.</param>
     /// <param name="chunkBytes">How much to read at once.</param>
     public BatchWalk(ILogFile file, int from, int end, Offset expected, int chunkBytes)

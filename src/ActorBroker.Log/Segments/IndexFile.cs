@@ -3,8 +3,7 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Log;
 
 /// <summary>Entries of one fixed size in a file, appended in order and found by binary search.</summary>
-/// <remarks>The last few entries wait in memory and are written together: an index is a shortcut that recovery can make again, so
-/// it need not be as safe as the log. Nothing else is held in memory; a search reads a dozen entries from the page cache.</remarks>
+/// <remarks>The last few entries are buffered, which is safe because recovery can rebuild an index. Nothing else is held in memory; a search reads about a dozen entries from the page cache.</remarks>
 internal sealed class IndexFile(ILogFiles files, string path, int entryBytes, bool isNew) : IDisposable
 {
     /// <summary>Half a kilobyte or less in memory per index, one write per 64 entries (a quarter megabyte of log by default).</summary>
@@ -38,7 +37,7 @@ internal sealed class IndexFile(ILogFiles files, string path, int entryBytes, bo
             {
                 _file = new SharedFile(files.Open(Path));
 
-                // A new index starts empty, also over a file that an earlier life of the log left behind.
+                // A new index starts empty, even if a stale file exists.
                 if (_storedCount == 0 && _file.File.Length > 0) _file.File.SetLength(0);
             }
 
@@ -69,7 +68,7 @@ internal sealed class IndexFile(ILogFiles files, string path, int entryBytes, bo
         }
     }
 
-    /// <summary>Writes what waits in memory; creates the file when there is none.</summary>
+    /// <summary>Writes the buffered entries, creating the file if needed.</summary>
     public void Spill()
     {
         var file = File;
@@ -95,7 +94,7 @@ internal sealed class IndexFile(ILogFiles files, string path, int entryBytes, bo
         _storedCount = count;
     }
 
-    /// <summary>For a flush on another thread; the taker gives it back.</summary>
+    /// <summary>A reference for a flush on another thread. The caller releases it.</summary>
     public SharedFile Share()
     {
         Spill();
@@ -103,7 +102,7 @@ internal sealed class IndexFile(ILogFiles files, string path, int entryBytes, bo
         return _file.Share();
     }
 
-    /// <summary>Writes what waits and gives the file handle back until it is needed again.</summary>
+    /// <summary>Writes the buffered entries and closes the file until it is needed again.</summary>
     public void CloseFile()
     {
         if (_pendingCount > 0) Spill();
@@ -111,7 +110,7 @@ internal sealed class IndexFile(ILogFiles files, string path, int entryBytes, bo
         _pending = null;
     }
 
-    /// <summary>Gives the handle back; what waits in memory is lost, as in a crash.</summary>
+    /// <summary>Closes the file. Buffered entries are lost, as in a crash.</summary>
     public void Dispose()
     {
         _file?.Release();

@@ -5,7 +5,7 @@ namespace ActorBroker.Log;
 /// <summary>Reads whole batches out of segments into pooled buffers.</summary>
 internal sealed class LogReader(SegmentList segments)
 {
-    /// <summary>Places where the last reads ended: a consumer that goes on where it stopped needs no index. A few consumers' worth.</summary>
+    /// <summary>The number of cached read positions, which let sequential consumers skip the index lookup.</summary>
     private const int PlacesMax = 8;
     private const int LargeBatchBytes = 128 * ByteSizes.KiB;
 
@@ -16,7 +16,7 @@ internal sealed class LogReader(SegmentList segments)
     /// <summary>Reads from the batch that holds <paramref name="from"/> on, to the end of its segment at most.</summary>
     /// <param name="from">In the log, below its end.</param>
     /// <param name="end">No batch that begins here or later is returned.</param>
-    /// <param name="bytesMax">Bound on the answer; the first batch may be larger when <paramref name="firstBatchWhole"/>.</param>
+    /// <param name="bytesMax">The maximum size of the result; the first batch may exceed it with <paramref name="firstBatchWhole"/>.</param>
     public LogRead Read(Offset from, Offset end, int bytesMax, bool firstBatchWhole)
     {
         var segment = segments.ForReading(segments.IndexOf(from));
@@ -55,10 +55,10 @@ internal sealed class LogReader(SegmentList segments)
         }
     }
 
-    /// <summary>Passes over batches that have nothing for consumers: emptied by compaction, or written by replicas for themselves.</summary>
+    /// <summary>Skips empty batches and internal control batches.</summary>
     /// <param name="from">In the log, or at its end.</param>
     /// <param name="end">At most that of the log.</param>
-    /// <returns>Where reading comes to a record first; <paramref name="end"/>: there is none before it.</returns>
+    /// <returns>The first offset in a batch with records, or <paramref name="end"/> if there is none.</returns>
     public Offset SkipEmpty(Offset from, Offset end)
     {
         if (from >= end) return from;
@@ -77,7 +77,7 @@ internal sealed class LogReader(SegmentList segments)
         return end;
     }
 
-    /// <summary>Forgets all places: the log was cut or files went away.</summary>
+    /// <summary>Clears the cached positions after truncation or segment deletion.</summary>
     public void Forget() => _places = [];
 
     /// <summary>Bytes of the whole batches at the start of the buffer that begin below <paramref name="end"/>; at least one.</summary>

@@ -27,10 +27,10 @@ internal sealed class Segment : IDisposable
 
     /// <param name="baseOffset">Offset of the first record; the files' name.</param>
     /// <param name="end">Offset after the last record.</param>
-    /// <param name="sizeInBytes">Bytes of the log file that count.</param>
-    /// <param name="openedAtMs">The clock's time; stands in for the first record's where that has none.</param>
+    /// <param name="sizeInBytes">The number of valid bytes in the log file.</param>
+    /// <param name="openedAtMs">The current time, used for the segment's age if its first record has no timestamp.</param>
     /// <param name="indexIntervalBytes">Bytes of log between two index entries.</param>
-    /// <param name="isNew">No file of this segment counts: they are created, over whatever is there.</param>
+    /// <param name="isNew">Creates the files, overwriting any that exist.</param>
     public Segment(ILogFiles files, string folder, Offset baseOffset, Offset end, int sizeInBytes, int indexIntervalBytes, long openedAtMs, bool isNew)
     {
         Check.That(baseOffset <= end);
@@ -56,7 +56,7 @@ internal sealed class Segment : IDisposable
 
     public long OpenedAtMs { get; }
 
-    /// <summary>Whether there is a batch that does not say how young its records are. The first answer may cost a walk over all headers.</summary>
+    /// <summary>Whether a batch has no timestamp. The first call may scan all headers.</summary>
     public bool HasBatchWithoutTime => _hasBatchWithoutTime ??= FindBatchWithoutTime();
 
     /// <summary>Bytes known to be on the disk.</summary>
@@ -68,7 +68,7 @@ internal sealed class Segment : IDisposable
     /// <summary>True when no more batches will come, and both indexes are complete and in their files.</summary>
     public bool IsSealed { get; private set; }
 
-    /// <summary>Made when it is needed, as is <see cref="Times"/>: the logs that nobody uses are many, and have none.</summary>
+    /// <summary>Created lazily, like <see cref="Times"/>, to keep idle logs cheap.</summary>
     public OffsetIndex Index => _index ??= NewIndex(_hasNewIndexes);
 
     public TimeIndex Times => _times ??= NewTimes(_hasNewIndexes);
@@ -108,10 +108,10 @@ internal sealed class Segment : IDisposable
         }
     }
 
-    /// <summary>The clock's time when the last batch was written; after a restart, what the disk says.</summary>
+    /// <summary>The time of the last append; after a restart, the file's modification time.</summary>
     public long LastWriteMs(UpkeepTime time) => _lastWriteMs ??= Math.Max(Log.LastWriteMs, time.FileTimeMinMs);
 
-    /// <summary>The largest timestamp of a batch that is not in the future, or −1. The first answer costs a walk over all headers.</summary>
+    /// <summary>The largest batch timestamp that is not in the future, or −1. The first call scans all headers.</summary>
     public long MaxPastTimestamp(UpkeepTime time) => (_past ??= new PastTimestamps(this)).Max(time);
 
     /// <summary>Whether <paramref name="batch"/> must go to a new segment. Kafka's rules: size, age by the records' own time where they
@@ -148,7 +148,7 @@ internal sealed class Segment : IDisposable
     /// <param name="batches">In offset order, the first at <see cref="End"/>.</param>
     /// <param name="buffers">Their bytes; a list because the disk takes them all at once.</param>
     /// <param name="nowMs">The clock's time.</param>
-    /// <exception cref="LogIOException">The disk refused. What is behind the old end of the file is unknown.</exception>
+    /// <exception cref="LogIOException">The write failed. The content after the old end of the file is unknown.</exception>
     public void Append(ReadOnlySpan<StagedBatch> batches, List<ReadOnlyMemory<byte>> buffers, long nowMs)
     {
         Check.That(batches.Length > 0 && batches.Length == buffers.Count);
@@ -167,7 +167,7 @@ internal sealed class Segment : IDisposable
         _lastWriteMs = nowMs;
         foreach (ref readonly var batch in batches)
         {
-            if (batch.MaxTimestamp < 0) _hasBatchWithoutTime = null;    // or one without records: found out when somebody asks
+            if (batch.MaxTimestamp < 0) _hasBatchWithoutTime = null;    // the batch may just be empty; recomputed on demand
             Note(SizeInBytes, batch.Bytes.Length, batch.LastOffset, batch.MaxTimestamp);
             SizeInBytes = checked(SizeInBytes + batch.Bytes.Length);
             End = batch.NextOffset;
@@ -204,7 +204,7 @@ internal sealed class Segment : IDisposable
         if (target == BaseOffset) return 0;
         if (TryWalkFromIndex(target, out var position)) return position;
 
-        // The index does not lead to a batch: it is damaged, and made again from the log, which has the last word.
+        // The index is corrupt. Rebuild it from the log.
         RebuildIndexes();
         using var walk = Walk(0, BaseOffset, BatchWalk.SequentialChunkBytes);
         while (walk.MoveNext())
@@ -215,7 +215,7 @@ internal sealed class Segment : IDisposable
         throw new LogCorruptException(Path, walk.Position, walk.Problem ?? $"offset {target} is missing");
     }
 
-    /// <summary>Makes both indexes again by walking over all batch headers.</summary>
+    /// <summary>Rebuilds both indexes from the batch headers.</summary>
     /// <exception cref="LogCorruptException">The walk met something that is not a batch.</exception>
     public void RebuildIndexes()
     {
@@ -242,7 +242,7 @@ internal sealed class Segment : IDisposable
         if (IsSealed) FlushIndexes();
     }
 
-    /// <summary>First offset that may hold a record of that time; makes the indexes again when the time index cannot be right.</summary>
+    /// <summary>The first offset that may hold a record with that timestamp. Rebuilds the indexes if the time index is invalid.</summary>
     public Offset FirstCandidate(long timestamp)
     {
         if (!_checkedTimeIndex)
@@ -261,7 +261,7 @@ internal sealed class Segment : IDisposable
         IsSealed = true;
     }
 
-    /// <summary>Adds the final time entry, so that the largest timestamp can be read from the index, and writes what waits.</summary>
+    /// <summary>Adds the final time entry, so that the index holds the largest timestamp, and writes the buffered entries.</summary>
     public void FinishIndexes()
     {
         if (MaxTimestamp >= 0) Times.Add(MaxTimestamp, MaxTimestampUpTo);
@@ -278,10 +278,10 @@ internal sealed class Segment : IDisposable
         _hasFlushedIndexes = true;
     }
 
-    /// <summary>The segment was sealed in an earlier life of the log.</summary>
+    /// <summary>Marks a segment whose files are already sealed and flushed.</summary>
     public void TrustAsSealed() => (IsSealed, _hasFlushedIndexes) = (true, true);
 
-    /// <summary>The largest timestamp was noted in an earlier life of the log.</summary>
+    /// <summary>Sets the largest timestamp from a checkpoint.</summary>
     public void TrustTimes(long maxTimestamp, Offset upTo) => (_maxTimestamp, _maxTimestampUpTo, _knowsTimes) = (maxTimestamp, upTo, true);
 
     /// <summary>The segment is the log's last again, after what followed was truncated.</summary>
@@ -303,7 +303,7 @@ internal sealed class Segment : IDisposable
         Unseal();
     }
 
-    /// <summary>For a flush on another thread; the taker gives it back.</summary>
+    /// <summary>A reference for a flush on another thread. The caller releases it.</summary>
     public SharedFile ShareLog()
     {
         _ = Log;
@@ -311,8 +311,8 @@ internal sealed class Segment : IDisposable
         return _log.Share();
     }
 
-    /// <param name="bytes">So much of the log file is on the disk.</param>
-    /// <param name="withIndexes">So are both indexes of this segment, which was sealed before the flush began.</param>
+    /// <param name="bytes">The number of durable bytes in the log file.</param>
+    /// <param name="withIndexes">Both indexes are durable too, because the segment was sealed before the flush began.</param>
     public void FlushedTo(int bytes, bool withIndexes)
     {
         Check.AtMost(bytes, SizeInBytes);
@@ -320,7 +320,7 @@ internal sealed class Segment : IDisposable
         _hasFlushedIndexes |= withIndexes && IsSealed;
     }
 
-    /// <summary>Gives file handles back until they are needed again.</summary>
+    /// <summary>Closes the files until they are needed again.</summary>
     public void CloseFiles()
     {
         Check.That(!IsDirty);
@@ -401,7 +401,7 @@ internal sealed class Segment : IDisposable
         return walk.Problem is { } problem ? throw new LogCorruptException(Path, walk.Position, problem) : false;
     }
 
-    /// <summary>The largest timestamp stands in the time index's last entry: sealing and closing put it there.</summary>
+    /// <summary>Loads the largest timestamp from the last time index entry, which sealing and closing write.</summary>
     private void LearnTimes()
     {
         if (_knowsTimes) return;

@@ -10,10 +10,10 @@ internal static class SegmentFileName
     public const string TimeIndex = ".timeindex";
     public const string ProducerSnapshot = ".snapshot";
 
-    /// <summary>Behind a complete name: on its way out. Behind a folder's name too.</summary>
+    /// <summary>Appended to the name of a file or directory that is being deleted.</summary>
     public const string DeletedSuffix = ".deleted";
 
-    /// <summary>Behind a segment's name: set aside by recovery, never read again.</summary>
+    /// <summary>Appended to the name of a segment that recovery set aside. It is never read again.</summary>
     public const string CutSuffix = ".cut";
 
     private const int Digits = 20;
@@ -24,7 +24,7 @@ internal static class SegmentFileName
         return baseOffset.Value.ToString("D20", CultureInfo.InvariantCulture) + suffix;
     }
 
-    /// <summary>Reads a name strictly: 20 digits that fit an offset, then exactly the suffix. Anything else is somebody else's file.</summary>
+    /// <summary>Parses a name strictly: 20 digits that fit an offset, followed by exactly the suffix.</summary>
     public static bool TryParse(string name, string suffix, out Offset baseOffset)
     {
         baseOffset = Offset.None;

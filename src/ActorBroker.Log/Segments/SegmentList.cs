@@ -130,7 +130,7 @@ internal sealed class SegmentList : IDisposable
         Active.TruncateTo(end, position);
     }
 
-    /// <summary>Takes note that one segment is in the files of several adjacent ones: it has the first one's name, covers the offsets of all, and is durable.</summary>
+    /// <summary>Replaces adjacent segments with their compacted segment, whose files are already in place and durable.</summary>
     public void Replace(IReadOnlyList<Segment> covered, int sizeInBytes, LogSettings settings)
     {
         var index = _segments.IndexOf(covered[0]);
@@ -194,7 +194,7 @@ internal sealed class SegmentList : IDisposable
         FolderChanges++;
     }
 
-    /// <summary>The log file goes last: while it is there, the segment is there and its indexes can be made again.</summary>
+    /// <summary>Deletes the log file last, so that an interrupted deletion leaves a segment whose indexes can be rebuilt.</summary>
     internal static void DeleteFiles(ILogFiles files, string folder, Offset baseOffset)
     {
         files.DeleteFile(Path.Combine(folder, SegmentFileName.Of(baseOffset, SegmentFileName.OffsetIndex)));

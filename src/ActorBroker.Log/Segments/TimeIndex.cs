@@ -63,7 +63,7 @@ internal sealed class TimeIndex(ILogFiles files, string path, Offset baseOffset,
         return low == 0 ? baseOffset : this[low - 1].UpTo + 1;
     }
 
-    /// <summary>Forgets the entries that speak of offsets from <paramref name="end"/> on.</summary>
+    /// <summary>Removes the entries for offsets from <paramref name="end"/> on.</summary>
     public void TruncateTo(Offset end)
     {
         var count = Count;
@@ -72,7 +72,7 @@ internal sealed class TimeIndex(ILogFiles files, string path, Offset baseOffset,
         _lastTimestamp = null;
     }
 
-    /// <summary>Whether every entry could have been written by us: both columns rise strictly and offsets lie in the segment.</summary>
+    /// <summary>Whether timestamps and offsets increase strictly, and the offsets are inside the segment.</summary>
     public bool IsSane(Offset segmentEnd)
     {
         var (timestamp, upTo) = (-1L, baseOffset + -1);

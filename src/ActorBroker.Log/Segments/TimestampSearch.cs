@@ -2,11 +2,11 @@ using System.Buffers;
 
 namespace ActorBroker.Log;
 
-/// <summary>Finds records by their time. Records are looked at only in batches whose header says that they can match, and are not kept.</summary>
-/// <remarks>What a producer wrote says nothing about the disk: where the records of a batch cannot be read, its header is the answer.</remarks>
+/// <summary>Finds records by timestamp. Scans only batches whose header allows a match.</summary>
+/// <remarks>Undecodable records are a producer's fault, not disk corruption, so the result then comes from the batch header.</remarks>
 internal sealed class TimestampSearch(SegmentList segments)
 {
-    /// <summary>First record in [<paramref name="start"/>, <paramref name="end"/>) that is as young as <paramref name="timestampMs"/> or younger.</summary>
+    /// <summary>The first record in [<paramref name="start"/>, <paramref name="end"/>) with a timestamp of at least <paramref name="timestampMs"/>.</summary>
     public TimestampHit? FirstFrom(long timestampMs, Offset start, Offset end)
     {
         for (var i = segments.IndexOf(start); i < segments.Count && segments[i].BaseOffset < end; i++)
@@ -64,7 +64,7 @@ internal sealed class TimestampSearch(SegmentList segments)
         }
     }
 
-    /// <summary>The youngest record in [<paramref name="start"/>, <paramref name="end"/>), or the first that is young enough.</summary>
+    /// <summary>The newest record in [<paramref name="start"/>, <paramref name="end"/>), or the first whose timestamp is at least <paramref name="enough"/>.</summary>
     /// <param name="at">Where to begin in the segment.</param>
     private static TimestampHit? Youngest(Segment segment, Offset at, Offset start, Offset end, long enough)
     {

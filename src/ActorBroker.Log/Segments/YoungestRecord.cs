@@ -1,9 +1,9 @@
 namespace ActorBroker.Log;
 
-/// <summary>Looks for the record of a batch with the largest time, the first of several; content with the first that is young enough.</summary>
-/// <param name="from">Records before this offset do not count ...</param>
-/// <param name="end">... nor do those from this one on.</param>
-/// <param name="enough">A record of this time, or younger, ends the search. Not negative.</param>
+/// <summary>Finds the first record of a batch with the largest timestamp.</summary>
+/// <param name="from">The first offset to consider.</param>
+/// <param name="end">The exclusive end offset.</param>
+/// <param name="enough">The search stops at the first timestamp that is at least this. Not negative.</param>
 internal struct YoungestRecord(BatchView batch, Offset from, Offset end, long enough) : IRecordVisitor
 {
     private readonly Offset _base = batch.BaseOffset;

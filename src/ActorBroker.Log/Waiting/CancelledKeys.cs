@@ -4,9 +4,8 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>Where each key was cancelled last: hash tables in files, of which nothing is in memory. Of a key only a hash of 128 bits is kept.</summary>
-/// <remarks>A key lies within <see cref="WindowSlots"/> of its place. When there is no room, a larger table begins: nothing is ever moved, and a table goes when all
-/// records before its last cancellation have gone.</remarks>
+/// <summary>The last cancellation of each key, in on-disk hash tables. Only a 128-bit hash of each key is stored.</summary>
+/// <remarks>Linear probing covers <see cref="WindowSlots"/> slots. When a window is full, a larger table is added; entries never move. A table is deleted once no record before its last cancellation is pending.</remarks>
 /// <param name="seed">Unknown to producers, who could otherwise choose keys that fill a window.</param>
 internal sealed class CancelledKeys(IndexFolder folder, long seed) : IDisposable
 {
@@ -19,9 +18,9 @@ internal sealed class CancelledKeys(IndexFolder folder, long seed) : IDisposable
     private readonly List<Table> _tables = [];
     private long _seed = seed;
 
-    /// <summary>Notes the record that cancels. To note it again changes nothing.</summary>
+    /// <summary>Adds a cancelling record. Idempotent.</summary>
     /// <param name="batch">Offset of the batch that holds it.</param>
-    /// <param name="at">Its place in there.</param>
+    /// <param name="at">Its byte position in that batch.</param>
     public void Add(ReadOnlySpan<byte> key, long batch, int at)
     {
         var slot = new Slot(XxHash128.HashToUInt128(key, _seed), batch + 1, at);
@@ -47,7 +46,7 @@ internal sealed class CancelledKeys(IndexFolder folder, long seed) : IDisposable
         return false;
     }
 
-    /// <summary>No record before this offset waits.</summary>
+    /// <summary>Drops the tables that affect only records below the oldest pending one.</summary>
     public void ForgetBefore(Offset oldest)
     {
         foreach (var table in _tables.FindAll(table => table.LastBatch < oldest.Value))

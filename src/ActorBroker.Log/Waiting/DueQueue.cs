@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Log;
 
-/// <summary>Waiting records in the order in which they are due: the newest in memory, all others in sorted files.</summary>
+/// <summary>A priority queue of delayed records by due time: the newest in memory, the rest in sorted files.</summary>
 /// <remarks>A merge sort on the disk. Files stop growing at <see cref="FreshMax"/> × <see cref="MergedAtOnce"/>², 65,536 records, so that no merge keeps the owner
 /// for more than milliseconds; each costs at most 2.6 KB of memory.</remarks>
 internal sealed class DueQueue(IndexFolder folder)
@@ -41,14 +41,14 @@ internal sealed class DueQueue(IndexFolder folder)
         }
     }
 
-    /// <summary>Gives back the memory of the fresh records, where they are worth a file.</summary>
+    /// <summary>Frees memory by spilling the buffered records, if there are enough to justify a file.</summary>
     public void Shrink()
     {
         if (_heads.Count - _runs.Count >= FreshMax / MergedAtOnce) Spill();
         _heads.TrimExcess();
     }
 
-    /// <param name="taken">Were removed, and belong to it still.</param>
+    /// <param name="taken">Records that were dequeued but are not yet released.</param>
     public void Save(BinaryWriter to, List<WaitingRecord> taken)
     {
         to.Write(_runs.Count);

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Log;
 
-/// <summary>A file of waiting records in the order in which they are due: written once, and read from its beginning, a few at a time.</summary>
+/// <summary>A file of delayed records sorted by due time, written once and read sequentially.</summary>
 /// <remarks>The file is open only while it is read: there may be hundreds.</remarks>
 internal sealed class DueRun
 {
@@ -47,7 +47,7 @@ internal sealed class DueRun
         to.Write(_next);
     }
 
-    /// <summary>The first that is left. Only a run that is taken from has a buffer of more than that one.</summary>
+    /// <summary>The next record. The buffer grows beyond one record only once the run is being consumed.</summary>
     public WaitingRecord Peek()
     {
         if (_next >= _bufferFrom + _buffer.Length)
@@ -62,7 +62,7 @@ internal sealed class DueRun
 
     public void Advance() => _next++;
 
-    /// <summary>Fills the span with the first that are left.</summary>
+    /// <summary>Fills the span with the next records without consuming them.</summary>
     public void Read(Span<WaitingRecord> records)
     {
         using var file = _folder.Open(Number);

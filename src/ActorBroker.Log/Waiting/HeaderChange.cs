@@ -2,8 +2,8 @@ using System.Buffers;
 
 namespace ActorBroker.Log;
 
-/// <summary>Takes some headers off a record and puts others behind those that stay. For one record after the other; not thread-safe.</summary>
-/// <param name="isDropped">Of a header's name in UTF-8.</param>
+/// <summary>Removes and appends record headers, one record at a time. Not thread-safe.</summary>
+/// <param name="isDropped">Decides by its UTF-8 name whether a header is removed.</param>
 public sealed class HeaderChange(Func<ReadOnlySpan<byte>, bool> isDropped)
 {
     private readonly ArrayBufferWriter<byte> _section = new();

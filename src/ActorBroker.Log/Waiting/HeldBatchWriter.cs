@@ -4,11 +4,11 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Log;
 
-/// <summary>Builds the control batch in which records wait. Not thread-safe.</summary>
+/// <summary>Builds the control batch that holds delayed records. Not thread-safe.</summary>
 /// <remarks>Never compressed: each record is read alone when it is due. The value of its one record, big endian:
 /// <code>
 ///  0  1  version 0
-///  1  1  1: it counts only with the batch behind it
+///  1  1  1: valid only together with the next batch
 ///  2  8  producer id of its transaction, −1: none
 /// 10  …  entries
 ///
@@ -22,11 +22,11 @@ public sealed class HeldBatchWriter(BatchView sent)
 
     public int Count { get; private set; }
 
-    /// <summary>About that of the whole batch.</summary>
+    /// <summary>The approximate size of the whole batch.</summary>
     public int SizeInBytes => BatchView.HeaderBytes + _value.WrittenCount;
 
-    /// <summary>Adds a record as it is to be seen later.</summary>
-    /// <param name="headers">What becomes of its headers.</param>
+    /// <summary>Adds a record in the form in which it will be delivered.</summary>
+    /// <param name="headers">The changes to its headers.</param>
     public void Add(Hold hold, Record record, HeaderChange headers)
     {
         var front = _value.GetSpan(HeldEntry.FrontBytes);

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace ActorBroker.Log;
 
-/// <summary>One record that waits, seen in place; the format is at <see cref="HeldBatchWriter"/>.</summary>
+/// <summary>A view of one delayed record. <see cref="HeldBatchWriter"/> describes the format.</summary>
 internal readonly ref struct HeldEntry
 {
     public const int FrontBytes = 19;
@@ -21,7 +21,7 @@ internal readonly ref struct HeldEntry
 
     public Hold Hold => new((Destination)Bytes[0], BinaryPrimitives.ReadInt64BigEndian(Bytes[3..]), BinaryPrimitives.ReadInt64BigEndian(Bytes[11..]), Bytes[1] == 1);
 
-    /// <summary>With which its producer sent it.</summary>
+    /// <summary>The codec that the producer used.</summary>
     public CompressionCodec Codec => (CompressionCodec)Bytes[2];
 
     /// <summary>The record, with the offset that it is to have in a batch.</summary>

@@ -4,8 +4,8 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>The files of the index of waiting records: numbered ones, and the one that says which of them count.</summary>
-/// <remarks>Nothing in it is flushed. So it is believed only until the machine is started anew, and is made again from the log then.</remarks>
+/// <summary>The files of the delayed record index: numbered data files, and a state file that lists the live ones.</summary>
+/// <remarks>Nothing is flushed, so the index is rebuilt from the log after a reboot.</remarks>
 internal sealed class IndexFolder(ILogFiles files, string logFolder)
 {
     private const string StateName = "state";
@@ -20,10 +20,10 @@ internal sealed class IndexFolder(ILogFiles files, string logFolder)
 
     private string StatePath => Path.Combine(_folder, StateName);
 
-    /// <summary>The number of a file that is not there.</summary>
+    /// <summary>Allocates an unused file number.</summary>
     public long NewNumber()
     {
-        files.DeleteFile(PathOf(++_lastNumber));    // of a process that was killed before it saved
+        files.DeleteFile(PathOf(++_lastNumber));    // may be left by a process that was killed before it saved
         return _lastNumber;
     }
 
@@ -63,7 +63,7 @@ internal sealed class IndexFolder(ILogFiles files, string logFolder)
         _obsolete.Clear();
     }
 
-    /// <returns>What was given to <see cref="Save"/>; null: there is nothing that can be believed.</returns>
+    /// <returns>The data written by <see cref="Save"/>, or null if it is missing, corrupt or from an earlier boot.</returns>
     public BinaryReader? Load()
     {
         if (files.ReadAll(StatePath) is not { Length: > sizeof(uint) } bytes) return null;
@@ -75,7 +75,7 @@ internal sealed class IndexFolder(ILogFiles files, string logFolder)
         return reader;
     }
 
-    /// <summary>The next opening makes the index anew.</summary>
+    /// <summary>Forces a rebuild when the log is next opened.</summary>
     public void Distrust() => files.DeleteFile(StatePath);
 
     /// <summary>Leaves an empty folder.</summary>

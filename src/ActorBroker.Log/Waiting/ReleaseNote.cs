@@ -2,16 +2,16 @@ using System.Buffers.Binary;
 
 namespace ActorBroker.Log;
 
-/// <summary>Says in the log that records wait no longer: all for one destination, up to one of them in the order in which they are due.</summary>
+/// <summary>Marks all delayed records for one destination as released, up to a given record in due order.</summary>
 /// <remarks>The value of a control record, big endian:
 /// <code>
 ///  0  1  version 0
-///  1  1  1: it counts only with the batch behind it, which has the records
+///  1  1  1: valid only together with the next batch, which has the records
 ///  2  1  destination
 ///  3  8  the last one: when it was due, ms since 1970
 /// 11  8                offset of its batch
 /// 19  4                its place in there, bytes
-/// 23  8  only records that began to wait before this offset are meant
+/// 23  8  applies only to records that became pending below this offset
 /// </code></remarks>
 /// <param name="Seen">The leader had read the log up to here when it chose them.</param>
 internal readonly record struct ReleaseNote(Destination Destination, WaitingRecord Last, Offset Seen)

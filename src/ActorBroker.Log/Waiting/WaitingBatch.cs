@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace ActorBroker.Log;
 
-/// <summary>A control batch that holds records (<see cref="HeldBatchWriter"/>), or says which are released (<see cref="ReleaseNote"/>), seen in place.</summary>
+/// <summary>A view of a control batch that holds (<see cref="HeldBatchWriter"/>) or releases (<see cref="ReleaseNote"/>) delayed records.</summary>
 internal readonly ref struct WaitingBatch
 {
     public const int HeldFrontBytes = 10;
@@ -17,10 +17,10 @@ internal readonly ref struct WaitingBatch
 
     public ReadOnlySpan<byte> Value { get; }
 
-    /// <summary>It was written together with the batch behind it, and counts only if that one has stayed in the log.</summary>
+    /// <summary>The batch was written together with the next one, and is valid only if that one was not truncated.</summary>
     public bool IsFollowed => Value[1] == 1;
 
-    /// <summary>Of held records: whose transaction they belong to; −1: to none.</summary>
+    /// <summary>For held records, the producer of their transaction, or −1.</summary>
     public long ProducerId => BinaryPrimitives.ReadInt64BigEndian(Value[2..]);
 
     /// <summary>Of held records: one <see cref="HeldEntry"/> after the other.</summary>

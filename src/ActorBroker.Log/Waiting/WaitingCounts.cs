@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Log;
 
-/// <summary>How many records wait in each stretch of a log, so that the oldest is known without looking at them.</summary>
-/// <remarks>A stretch is one batch as long as there are few. Then neighbours are joined, up to a 256th of all that wait.</remarks>
+/// <summary>Counts the delayed records per offset range, to find the oldest without a scan.</summary>
+/// <remarks>Each range starts as one batch. When there are too many, neighbours are merged, up to 1/256 of all records.</remarks>
 internal sealed class WaitingCounts
 {
     private const int StretchesMax = 1024;
@@ -14,7 +14,7 @@ internal sealed class WaitingCounts
 
     public long Total { get; private set; }
 
-    /// <summary>No record waits before it; <see cref="Offset.None"/>: none waits at all.</summary>
+    /// <summary>A lower bound for the offsets of pending records, or <see cref="Offset.None"/> if there are none.</summary>
     public Offset Oldest => Total == 0 ? Offset.None : new Offset(_stretches.Find(stretch => stretch.Count > 0).First);
 
     /// <param name="batch">Offset of the batch that holds them. A transaction brings older ones than the last.</param>

@@ -1,12 +1,12 @@
 namespace ActorBroker.Log;
 
-/// <summary>Which records wait, as of an offset: a state machine over the committed batches of a log, the same in every replica.</summary>
-/// <remarks>It may begin at any offset before which nothing waits: what is said about earlier records changes nothing.</remarks>
+/// <summary>The pending delayed records: a deterministic state machine over the committed batches of a log.</summary>
+/// <remarks>Replay can start at any offset below which nothing is pending, because releases of earlier records have no effect.</remarks>
 internal sealed class WaitingIndex(IndexFolder folder, long seed) : IDisposable
 {
     private readonly DueQueue[] _queues = [new(folder), new(folder)];
 
-    /// <summary>Chosen by the leader, and waiting until its note is committed. By destination, as the queues.</summary>
+    /// <summary>Per destination, the records that the leader has dequeued and whose release is not yet committed.</summary>
     private readonly List<WaitingRecord>[] _taken = [[], []];
 
     /// <summary>Offsets of the held batches of each producer's open transaction.</summary>
@@ -27,7 +27,7 @@ internal sealed class WaitingIndex(IndexFolder folder, long seed) : IDisposable
 
     public List<WaitingRecord> TakenOf(Destination destination) => _taken[(int)destination];
 
-    /// <summary>The records of a held batch begin to wait.</summary>
+    /// <summary>Schedules the records of a held batch.</summary>
     /// <param name="position">Of the batch in its segment.</param>
     /// <param name="since">Offset of the batch, or of the marker that commits it.</param>
     /// <param name="sinceMs">Time of that.</param>
@@ -70,7 +70,7 @@ internal sealed class WaitingIndex(IndexFolder folder, long seed) : IDisposable
 
     public void Abort(long producerId) => _uncommitted.Remove(producerId);
 
-    /// <returns>How many wait no longer.</returns>
+    /// <returns>The number of released records.</returns>
     public int Release(in ReleaseNote note)
     {
         var (queue, taken, before) = (QueueOf(note.Destination), TakenOf(note.Destination), Count);
@@ -90,14 +90,14 @@ internal sealed class WaitingIndex(IndexFolder folder, long seed) : IDisposable
         return (int)(before - Count);
     }
 
-    /// <summary>What was taken may be taken again.</summary>
+    /// <summary>Requeues the dequeued records.</summary>
     public void PutBack(Destination destination)
     {
         foreach (var record in TakenOf(destination)) QueueOf(destination).Add(record);
         TakenOf(destination).Clear();
     }
 
-    /// <summary>Gives back memory that was needed when there was more to do.</summary>
+    /// <summary>Frees excess capacity.</summary>
     public void Shrink()
     {
         Array.ForEach(_queues, queue => queue.Shrink());

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Log;
 
-/// <summary>What the index knows of a record that waits: 40 bytes, which go into its files as they are in memory. Ordered by when they are due, then as they were written.</summary>
+/// <summary>The index entry of a delayed record: 40 bytes, stored in its memory layout. Ordered by due time, then by log order.</summary>
 /// <param name="DueMs">Since 1970.</param>
 /// <param name="Batch">Offset of the batch that holds it.</param>
 /// <param name="Since">Offset at which it began to wait: of its batch, or of the marker that committed it.</param>

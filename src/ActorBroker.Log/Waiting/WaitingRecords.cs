@@ -15,7 +15,7 @@ public sealed class WaitingRecords : IDisposable
     /// <summary>What one <see cref="CatchUp"/> reads: about 10 ms of work where records are small.</summary>
     private const int StepBytes = ByteSizes.MiB;
 
-    /// <summary>After a killed process so much is read again at most.</summary>
+    /// <summary>Bounds how much is replayed after the process is killed.</summary>
     private const int UnsavedBytesMax = 16 * ByteSizes.MiB;
     private const int ObsoleteFilesMax = 64;
 
@@ -33,7 +33,7 @@ public sealed class WaitingRecords : IDisposable
     private Offset _seen;
     private LeaderEpoch _seenEpoch = LeaderEpoch.None;
 
-    /// <summary>No batch behind it holds or releases anything.</summary>
+    /// <summary>No batch from this offset on holds or releases delayed records.</summary>
     private Offset _lastEnd;
     private long _unsavedBytes;
     private (Offset Oldest, Offset Seen)? _letGo;
@@ -48,7 +48,7 @@ public sealed class WaitingRecords : IDisposable
     /// <summary>The number of delayed records, including cancelled ones that are not yet due.</summary>
     public long Count => _index.Count;
 
-    /// <summary>Nothing from here on may be deleted or compacted away. What waited before it is released, and that is on the disk.</summary>
+    /// <summary>Retention and compaction must preserve everything from this offset on. Earlier delayed records are durably released.</summary>
     public Offset Kept { get; private set; }
 
     /// <summary><see cref="Kept"/> rises when the log is flushed.</summary>
@@ -56,13 +56,13 @@ public sealed class WaitingRecords : IDisposable
 
     private string FilePath => Path.Combine(_log.Folder, FileName);
 
-    /// <summary>Reads on in what is committed, for a bounded time.</summary>
+    /// <summary>Applies a bounded amount of newly committed batches to the index.</summary>
     /// <returns>False: there is more to read.</returns>
     public bool CatchUp()
     {
         if (_seen < _log.Offsets.Start || _seen > _log.Offsets.End || (_seen > _log.Offsets.Start && _seenEpoch != LeaderEpoch.None && _log.EpochAt(_seen + -1) != _seenEpoch))
         {
-            // The log has begun anew, or a person had a replica lead that lacked what was committed.
+            // The log was reset, or an unclean leader election truncated committed records.
             Keep(_log.Offsets.Start);
             _lastEnd = _log.StagedEnd;
             BeginAnew();
@@ -82,11 +82,11 @@ public sealed class WaitingRecords : IDisposable
         return budget > 0;
     }
 
-    /// <summary>When the next record is due, in ms since 1970; null: there is none, or those that were taken last still wait.</summary>
+    /// <summary>The next due time in ms since 1970; null if nothing is pending or a release is in flight.</summary>
     public long? NextDueMs(Destination destination) => _index.TakenOf(destination).Count > 0 ? null : _index.QueueOf(destination).FirstDueMs;
 
-    /// <summary>Whether everything that earlier leaders wrote is read, so that nothing is released twice. Asked when <see cref="CatchUp"/> has no more to read.</summary>
-    /// <param name="closing">Not null: a batch for the leader to write first. The log ends with half of what an earlier one wrote, and only what follows makes that void for good.</param>
+    /// <summary>Whether all batches of earlier leaders are applied, so that nothing is released twice. Call once <see cref="CatchUp"/> is done.</summary>
+    /// <param name="closing">If not null, a batch that the leader must write first. The log ends with half of an earlier leader's batch pair, which only a following batch invalidates for good.</param>
     public bool IsReadyIn(LeaderEpoch epoch, out byte[]? closing)
     {
         var isReady = _seen >= _log.Offsets.End || _log.EpochAt(_seen) == epoch;
@@ -94,23 +94,23 @@ public sealed class WaitingRecords : IDisposable
         return isReady;
     }
 
-    /// <summary>For a leader that <see cref="IsReadyIn"/> its epoch: takes the first records, of which one is due by <see cref="NextDueMs"/>.</summary>
+    /// <summary>Dequeues the due records. Requires <see cref="IsReadyIn"/>, and that <see cref="NextDueMs"/> has passed.</summary>
     /// <param name="bytesMax">Of their batch before compression; a first record may have more.</param>
-    /// <param name="codec">Null: as the first one was sent.</param>
+    /// <param name="codec">Null uses the codec of the first record.</param>
     /// <param name="isStamped">Whether to replace the producers' timestamps with the current time.</param>
     public Release Take(Destination destination, long nowMs, int bytesMax, CompressionCodec? codec, bool isStamped)
     {
         var (queue, taken) = (_index.QueueOf(destination), _index.TakenOf(destination));
         Check.That(NextDueMs(destination) <= nowMs);
 
-        // The header has the present time in any case: retention counts from when they can be read.
+        // The max timestamp is at least the current time, so retention counts from delivery.
         var batch = new BatchWriter { TimestampType = isStamped ? TimestampType.LogAppendTime : TimestampType.CreateTime, MaxTimestamp = nowMs };
         var buffer = ArrayPool<byte>.Shared.Rent(ByteSizes.KiB);
         while (taken.Count < ReleasedMax && queue.TryPeek(out var next) && next.DueMs <= nowMs && (batch.Count == 0 || (long)batch.SizeInBytes + next.Length <= bytesMax))
         {
             queue.RemoveFirst();
             taken.Add(next);
-            if (next.Batch < _log.Offsets.Start.Value) continue;    // released by a leader whose last records were given up
+            if (next.Batch < _log.Offsets.Start.Value) continue;    // the release was lost in an unclean leader election
             var entry = _reader.Read(next, ref buffer);
             var record = entry.At(batch.Count);
             if (destination == Destination.Partition && _index.Cancelled.Has(record.Key, next)) continue;
@@ -136,9 +136,8 @@ public sealed class WaitingRecords : IDisposable
         Save();
     }
 
-    /// <summary>Raises <see cref="Kept"/> to what <see cref="BeginLetGo"/> found, unless it <see cref="NeedsFlush"/>: a power cut must not take both copies of a record.
-    /// Where nothing waits, this is the end of <see cref="PartitionLog.Waiting"/>.</summary>
-    /// <returns>Whether it did.</returns>
+    /// <summary>Advances <see cref="Kept"/> to the offset found by <see cref="BeginLetGo"/>, unless <see cref="NeedsFlush"/> is set: a power loss must not lose both copies of a record. Clears <see cref="PartitionLog.Waiting"/> if nothing is pending.</summary>
+    /// <returns>False if it was not begun or a flush is still needed.</returns>
     public bool TryLetGo()
     {
         if (_letGo is not { } letGo || NeedsFlush) return false;
@@ -174,13 +173,13 @@ public sealed class WaitingRecords : IDisposable
         return waiting;
     }
 
-    /// <summary>A batch that holds or releases records is about to be written. Before the first one, the disk is told that the log has such.</summary>
+    /// <summary>Call before a batch is written. Writes the checkpoint before the first batch that holds or releases delayed records.</summary>
     internal static void Expect(PartitionLog log, ILogFiles files, TimeProvider clock, BatchView batch)
     {
         if (!WaitingBatch.TryRead(batch, out _)) return;
         if (log.Waiting is null)
         {
-            // What is not committed may be cut, and another one take its place.
+            // Start at the high watermark, because uncommitted batches may be truncated and replaced.
             var waiting = new WaitingRecords(log, files, clock, log.Offsets.HighWatermark);
             waiting.BeginAnew();
             waiting.Keep(waiting.Kept);
@@ -230,7 +229,7 @@ public sealed class WaitingRecords : IDisposable
         Kept = from;
     }
 
-    /// <returns>False: the next batch cannot be judged before more is committed.</returns>
+    /// <returns>False if the next batch cannot be applied yet.</returns>
     private bool ReadSegment(ref int budget)
     {
         var walk = _reader.Walk(_seen, out var segment);
@@ -257,7 +256,7 @@ public sealed class WaitingRecords : IDisposable
         if (!WaitingBatch.TryRead(batch, out var waiting)) return true;
         if (waiting.IsFollowed)
         {
-            // One leader writes both or neither: where another epoch follows, the second one was cut.
+            // A leader writes both batches together. If another epoch follows, the second was truncated.
             if (batch.BaseOffset + 1 >= _log.Offsets.HighWatermark) return false;
             if (_log.EpochAt(batch.BaseOffset + 1) != batch.Epoch) return true;
         }

@@ -7,9 +7,8 @@ using Akka.Event;
 
 namespace ActorBroker.Coordination;
 
-/// <summary>Keeps state in one partition of an internal topic: reads it from there when it starts, and writes each change there before it is confirmed.</summary>
-/// <remarks>Bound to one term of its partition: it neither reads nor writes in another, when <see cref="Resign"/> ends it and a new coordinator reads the
-/// log.</remarks>
+/// <summary>Keeps state in one partition of an internal topic. Loads it at startup, and writes each change before acknowledging it.</summary>
+/// <remarks>Bound to one leader epoch. When the epoch changes, <see cref="Resign"/> stops it and a new coordinator loads the log.</remarks>
 internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnboundedStash
 {
     /// <summary>Small, because the buffer pool keeps a buffer of this size for every thread that has loaded a coordinator.</summary>
@@ -50,32 +49,32 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
     /// <summary>The state is loaded, and the coordinator has not resigned.</summary>
     protected bool IsServing { get; private set; }
 
-    /// <summary>What is stored carries this time, since it outlives the node: milliseconds since 1970, UTC.</summary>
+    /// <summary>Wall-clock time for stored timestamps, in milliseconds since 1970, UTC.</summary>
     protected long WallNow => Clock.GetUtcNow().ToUnixTimeMilliseconds();
 
     protected override void PreStart() => Self.Tell(new LoadTick());
 
     protected override SupervisorStrategy SupervisorStrategy() => new NodeSupervisor();
 
-    /// <summary>Forgets all that was read. Who waits for something of it is told to ask again.</summary>
+    /// <summary>Discards the loaded state and fails pending requests with a retriable error.</summary>
     protected abstract void Clear();
 
-    /// <summary>Takes over a batch that is stored.</summary>
+    /// <summary>Replays a stored batch.</summary>
     protected abstract void Apply(BatchView batch, StateReplay replay);
 
-    /// <summary>All is read.</summary>
+    /// <summary>Called when loading is complete.</summary>
     protected abstract void Begin();
 
-    /// <summary>What it receives from then on.</summary>
+    /// <summary>Registers the message handlers for the loaded state.</summary>
     protected abstract void Serve();
 
-    /// <summary>Tells all who wait that they wait in vain.</summary>
+    /// <summary>Fails all pending requests on resignation.</summary>
     protected abstract void End();
 
-    /// <summary>The answer to a command that comes to nothing; null: the message is no command.</summary>
+    /// <summary>The error response for a command, or null if the message is not a command.</summary>
     protected abstract object? RefusalOf(object message, CoordinatorRefusal reason);
 
-    /// <summary>What has failed would fail again: who asked is told so for good. What was half done is forgotten.</summary>
+    /// <summary>If a handler throws, fails the request permanently, since a retry would fail too, and reloads the state.</summary>
     protected override bool AroundReceive(Receive receive, object message)
     {
         try
@@ -157,7 +156,7 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
             Records.OnWritten(stored.Id.Call, new StateWritten(stored.BaseOffset) { IsDuplicate = stored.IsDuplicate }));
         Receive<AppendRefused>(refused =>
         {
-            // Nodes come and go, and whoever asked asks again; a producer that may not hears of it.
+            // These errors are expected: clients retry after a leader change, and producer errors are returned to the producer.
             if (refused.Error is not (AppendError.NotLeader or AppendError.TooFewInSync or AppendError.CoordinatorBusy
                 or AppendError.InvalidProducerEpoch or AppendError.InvalidTransaction or AppendError.UnknownTransactionalId))
             {
@@ -171,7 +170,7 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
         Receive<Resign>(_ => OnResign());
     }
 
-    /// <summary>What was sent before is sent elsewhere.</summary>
+    /// <summary>Redirects the requests that are still in the mailbox.</summary>
     private void Resigned()
     {
         Receive<Resign>(_ => Context.Stop(Self));
@@ -221,7 +220,7 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
             Records.Tell(new FindOffset(_loadId, OffsetQuestion.Earliest, 0, Records.Epoch));
         }
 
-        // Also when the question goes unanswered: asked again until it is.
+        // The timer also retries a request that gets no response.
         Timers.StartSingleTimer(nameof(LoadTick), new LoadTick(), _isReading ? AnswerTimeout : RetryInterval);
     }
 
@@ -234,7 +233,7 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
 
     private void OnLoadRefused(FetchRefused refused)
     {
-        // Who has lost the lead while it loads is about to be told so, and the next leader loads.
+        // NotLeader is expected after a leader change: this coordinator is about to resign.
         if (refused.Error != FetchError.NotLeader)
         {
             Log.Warning("{0}: the stored state cannot be read: {1}", Partition, refused.Error);

@@ -1,15 +1,15 @@
 namespace ActorBroker.Coordination;
 
-/// <summary>Why a coordinator did nothing about a command.</summary>
+/// <summary>Why a coordinator rejected a command.</summary>
 internal enum CoordinatorRefusal
 {
-    /// <summary>Too many wait already until what is stored is read.</summary>
+    /// <summary>The state is still loading, and the stash is full.</summary>
     Loading,
 
-    /// <summary>Another node coordinates, or will.</summary>
+    /// <summary>This node is not the coordinator.</summary>
     Elsewhere,
 
-    /// <summary>It cannot be carried out, now or later.</summary>
+    /// <summary>The command failed permanently.</summary>
     Failed,
 
     /// <summary>The log holds a record that this node cannot read.</summary>

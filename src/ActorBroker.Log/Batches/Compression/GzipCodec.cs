@@ -11,8 +11,7 @@ namespace ActorBroker.Log;
 /// 1f 8b 08 | FLG | time 4 | XFL | OS | [extra: size 2, bytes] | [name … 00] | [comment … 00] | [header checksum 2] | deflate | CRC-32 4 | plain size 4
 /// FLG  bit 1 header checksum, 2 extra, 3 name, 4 comment
 /// </code>
-/// Little endian. Header and trailer are read here because the framework's reader goes on into a next member, which most clients do not, and takes a
-/// stream that is cut off anywhere for whole.
+/// Little endian. The header and trailer are parsed here because the framework's reader accepts truncated streams and, unlike most clients, continues into the next member.
 /// </remarks>
 internal static class GzipCodec
 {
@@ -79,8 +78,8 @@ internal static class GzipCodec
             && ((flags & HeaderChecksumBit) == 0 || TrySkip(ref input, sizeof(ushort)));
     }
 
-    /// <param name="input">What is to be shortened.</param>
-    /// <param name="count">0: what was looked for is not there.</param>
+    /// <param name="input">The input to advance.</param>
+    /// <param name="count">0 if the terminator was not found.</param>
     private static bool TrySkip(ref ReadOnlySpan<byte> input, int count)
     {
         if (count == 0 || count > input.Length) return false;
@@ -104,7 +103,7 @@ internal static class GzipCodec
         return deflate.Read(beyond) == 0;
     }
 
-    /// <summary>Where a deflate stream ended in the bytes that were there for it.</summary>
+    /// <summary>Where the deflate stream ended relative to its input.</summary>
     private enum StreamEnd
     {
         /// <summary>Before the last byte.</summary>
@@ -113,12 +112,11 @@ internal static class GzipCodec
         /// <summary>With the last byte.</summary>
         Exact,
 
-        /// <summary>It did not.</summary>
+        /// <summary>The stream is truncated.</summary>
         Missing,
     }
 
-    /// <summary>What the framework's decompressor reads. It does not say where the stream ended, but asks for no more once it has: so the last byte comes
-    /// by itself.</summary>
+    /// <summary>The decompressor's input. The decompressor does not report where the stream ended, but stops reading there, so the last byte is returned separately to detect the end.</summary>
     private sealed class DeflateSource(byte[] bytes, int length) : OneWayStream
     {
         private int _at;

@@ -1,9 +1,9 @@
 namespace ActorBroker.Log;
 
-/// <summary>Takes what a codec unpacks, piece by piece.</summary>
+/// <summary>Receives decompressed data in chunks.</summary>
 internal interface IPlainTarget
 {
     /// <param name="isLast">Nothing follows this piece.</param>
-    /// <returns>Bytes that were used; the others come again, with more behind them. −1: no more is wanted.</returns>
+    /// <returns>The number of bytes consumed, or −1 to stop. The rest is passed again with the next chunk.</returns>
     int Take(ReadOnlySpan<byte> piece, bool isLast);
 }

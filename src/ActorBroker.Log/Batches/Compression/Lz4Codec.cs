@@ -14,8 +14,7 @@ namespace ActorBroker.Log;
 /// BD   bits 6-4: largest block, 4 = 64 KiB … 7 = 4 MiB
 /// block  size 4 (top bit: stored plain) | bytes | [checksum 4]
 /// </code>
-/// Little endian; checksums are xxHash32, that of the header its second byte. Size and checksum of the content are checked although Kafka passes over them:
-/// clients with the C library refuse what does not fit. The frame is read here because the library's reader allocates the block size that a frame claims.
+/// Little endian. Checksums are xxHash32; the header uses the second byte of its hash. Kafka ignores the content size and checksum, but clients that use the C library reject a mismatch, so both are verified. The frame is parsed here because the library's reader allocates whatever block size a frame declares.
 /// </remarks>
 internal static class Lz4Codec
 {
@@ -65,7 +64,7 @@ internal static class Lz4Codec
     }
 
     /// <summary>Writes a part of a frame.</summary>
-    /// <param name="level">1 to 17 as at Kafka, where the default, 9, stands for the fast method and all others for the slow one, which has levels 3 to 12 here.</param>
+    /// <param name="level">1 to 17, as in Kafka. The default, 9, selects fast mode; other levels select high compression, clamped to 3 to 12.</param>
     /// <returns>Bytes that were used: whole blocks, unless nothing follows.</returns>
     public static int Compress(ReadOnlySpan<byte> piece, bool isFirst, bool isLast, int level, OutputBuffer output)
     {
@@ -116,8 +115,7 @@ internal static class Lz4Codec
         return true;
     }
 
-    /// <summary>Decompresses one block. Near the bound a damaged block may be taken for one that is too large: the library does not
-    /// tell.</summary>
+    /// <summary>Decompresses one block. Near the size limit, the library cannot distinguish a corrupt block from an oversized one.</summary>
     private static BatchError DecompressBlock(ReadOnlySpan<byte> block, Frame frame, OutputBuffer output)
     {
         var mayBecome = (int)Math.Min(frame.BlockBytesMax, (long)block.Length * ExpansionMax);

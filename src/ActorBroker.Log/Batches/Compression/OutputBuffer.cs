@@ -2,8 +2,7 @@ using System.Buffers;
 
 namespace ActorBroker.Log;
 
-/// <summary>Pooled output of a codec, up to a bound. Without a target it grows and ends as a lease (<see cref="ToLease"/>); with one it is a
-/// window, which passes on what it holds whenever it is full.</summary>
+/// <summary>A pooled, bounded output buffer for a codec. Without a target it grows and becomes a lease (<see cref="ToLease"/>). With one, it flushes to the target whenever it is full.</summary>
 /// <remarks>Owner: one call of a codec.</remarks>
 internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
 {
@@ -31,7 +30,7 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     /// <param name="target">Gets all of it; <see cref="Complete"/> gives it the last piece.</param>
     public OutputBuffer(int bytesMax, int expectedBytes, IPlainTarget target) : this(bytesMax, Math.Min(expectedBytes, WindowBytes)) => _target = target;
 
-    /// <summary>Whether what is written does not stay here.</summary>
+    /// <summary>Whether the output is streamed to a target.</summary>
     public bool IsWindow => _target is not null;
 
     /// <summary>Bytes written in all.</summary>
@@ -45,12 +44,10 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
 
     public Span<byte> Written => _bytes.AsSpan(0, Length);
 
-    /// <summary>What may be written to behind <see cref="Written"/>: at least what <see cref="TryReserve"/> was asked for, never more than the
-    /// bound.</summary>
+    /// <summary>The free space after <see cref="Written"/>: at least what <see cref="TryReserve"/> reserved, and within the limit.</summary>
     public Span<byte> Room => _bytes.AsSpan(Length, Math.Min(_bytes.Length - Length, BytesLeft));
 
-    /// <summary>Makes room for <paramref name="more"/> bytes behind what is written. False when that is above the bound, or the target wants
-    /// no more.</summary>
+    /// <summary>Reserves <paramref name="more"/> bytes. Returns false if that exceeds the limit or the target has stopped.</summary>
     public bool TryReserve(int more)
     {
         Check.That(more >= 0);
@@ -99,7 +96,7 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     /// <summary>Gives the target what is left.</summary>
     public void Complete() => _target!.Take(Written, isLast: true);
 
-    /// <summary>Passes the bytes on; the buffer is empty afterwards.</summary>
+    /// <summary>Transfers the bytes to a lease and leaves the buffer empty.</summary>
     public BatchLease ToLease()
     {
         Check.That(!IsWindow);

@@ -4,8 +4,8 @@ namespace ActorBroker.Log;
 
 /// <summary>Compresses bytes that come in one piece, or in many as another codec unpacks them, into one stream.</summary>
 /// <remarks>Owner: one call of <see cref="PayloadCodec"/>.</remarks>
-/// <param name="plainBytes">All that will come.</param>
-/// <param name="bytesMax">When the output is larger, no more is wanted.</param>
+/// <param name="plainBytes">The total uncompressed size.</param>
+/// <param name="bytesMax">Compression stops once the output exceeds this size.</param>
 internal sealed class PackingTarget(CompressionCodec codec, int level, int plainBytes, int bytesMax) : IPlainTarget, IDisposable
 {
     private readonly OutputBuffer _output = new(Array.MaxLength, Math.Min(plainBytes, bytesMax));

@@ -18,8 +18,8 @@ public static class PayloadCodec
     /// claims.</summary>
     /// <param name="codec">May be a number without a name: <see cref="BatchError.BadCompression"/>.</param>
     /// <param name="input">The whole stream and nothing else.</param>
-    /// <param name="bytesMax">Above it the answer is <see cref="BatchError.TooLarge"/>.</param>
-    /// <param name="plain">The caller's to dispose; null unless the answer is <see cref="BatchError.None"/>.</param>
+    /// <param name="bytesMax">Larger output results in <see cref="BatchError.TooLarge"/>.</param>
+    /// <param name="plain">The caller disposes it. Null unless the result is <see cref="BatchError.None"/>.</param>
     public static BatchError Decompress(CompressionCodec codec, ReadOnlySpan<byte> input, int bytesMax, out BatchLease? plain)
     {
         using var output = new OutputBuffer(bytesMax, ExpectedBytes(input, bytesMax));
@@ -28,9 +28,8 @@ public static class PayloadCodec
         return error;
     }
 
-    /// <summary>Decompresses untrusted bytes into a target, through a window: memory does not follow what the stream holds, except where a codec's
-    /// blocks are large (a raw block of snappy is one piece). Never throws.</summary>
-    /// <returns>Any error when the target wanted no more before the end: the target knows.</returns>
+    /// <summary>Streams untrusted compressed bytes to a target. Memory use is independent of the content size, except for large blocks such as a raw snappy block. Never throws.</summary>
+    /// <returns>An arbitrary error if the target stopped early; the target has the actual reason.</returns>
     internal static BatchError Unpack(CompressionCodec codec, ReadOnlySpan<byte> input, int bytesMax, IPlainTarget target)
     {
         using var output = new OutputBuffer(bytesMax, ExpectedBytes(input, bytesMax), target);

@@ -6,23 +6,21 @@ namespace ActorBroker.Log;
 
 /// <summary>One zstd frame (RFC 8878), by ZstdSharp. Reads everything but dictionaries; content size and checksum are checked where the frame
 /// has them.</summary>
-/// <remarks>What is to be kept is decoded in one piece: the output is the window, and none is allocated however large the frame says it is.
-/// What is passed on piece by piece, when it is large, needs the library's window, of up to 128 MiB as for Kafka's own reader; memory follows what is in it.</remarks>
+/// <remarks>Retained output is decoded in one call and serves as the window, so none is allocated, whatever size the frame declares. Large streamed output needs the library's window of up to 128 MiB, as in Kafka; only its used part takes memory.</remarks>
 internal static class ZstdCodec
 {
-    /// <summary>Batches seldom shrink more. Those that do are decoded again with more room, so that memory follows what a stream holds and
-    /// not what it claims.</summary>
+    /// <summary>Few batches compress better than this. Those are decoded again into a larger buffer, so memory use depends on the actual size and not on the declared one.</summary>
     private const int UsualExpansion = 32;
 
     private const int Growth = 4;
 
-    /// <summary>Up to here one piece is worth its memory: it takes a fifth less time.</summary>
+    /// <summary>Output up to this size is decoded in one call, which is about 20% faster.</summary>
     private const int OnePieceBytesMax = ByteSizes.MiB;
 
-    /// <summary>A block is not larger.</summary>
+    /// <summary>The maximum zstd block size.</summary>
     private const int PieceBytes = 128 * ByteSizes.KiB;
 
-    /// <summary>The window that decoders give at most unless they are told otherwise (ZSTD_WINDOWLOG_LIMIT_DEFAULT).</summary>
+    /// <summary>The default window limit of decoders (ZSTD_WINDOWLOG_LIMIT_DEFAULT).</summary>
     private const long WindowBytesMax = 128 * ByteSizes.MiB;
 
     /// <summary>2 MiB, as for the usual level: the highest ones would need hundreds of megabytes more for little.</summary>
@@ -32,7 +30,7 @@ internal static class ZstdCodec
 
     private static ReadOnlySpan<byte> Magic => [0x28, 0xb5, 0x2f, 0xfd];
 
-    // Their memory is costly to make, and each serves one call at a time: one a thread.
+    // The contexts are expensive to create and not thread-safe, so each thread has one.
     [ThreadStatic]
     private static Decompressor? _decompressor;
 
@@ -75,7 +73,7 @@ internal static class ZstdCodec
         }
     }
 
-    /// <summary>Looks for what only some decoders take: a large window, and anything behind the first frame.</summary>
+    /// <summary>Rejects what only some decoders accept: a large window, or data after the first frame.</summary>
     private static unsafe BatchError CheckFrame(ReadOnlySpan<byte> input)
     {
         if (input.Length <= WindowAt || !input.StartsWith(Magic)) return BatchError.BadCompression;
@@ -110,7 +108,7 @@ internal static class ZstdCodec
         }
     }
 
-    /// <summary>Writes a part of a frame, which says how large its content is: some clients read no other one that is large.</summary>
+    /// <summary>Writes part of a frame. The frame declares its content size, because some clients cannot read large frames without it.</summary>
     /// <param name="plainBytes">Of all pieces.</param>
     /// <returns>Bytes that were used: all.</returns>
     public static int Compress(ReadOnlySpan<byte> piece, bool isFirst, bool isLast, int level, int plainBytes, OutputBuffer output)
