@@ -8,14 +8,13 @@ using NodeCluster = ActorBroker.MultiNode.Cluster;
 
 namespace ActorBroker.Fire;
 
-/// <summary>Gives the nodes TLS among each other, rights, an audit log, and a listener with TLS and logins for the loads. Their first listener stays open, for the run
-/// itself and for clients that are programs of their own.</summary>
+/// <summary>Configures TLS between the nodes, ACLs, an audit log, and an authenticated TLS listener for the workloads. The first listener stays unsecured, for the harness and for external client programs.</summary>
 internal sealed class ClosedCluster : IDisposable
 {
-    /// <summary>May do what rules allow it: everything with topics, groups and transactions, nothing with the cluster.</summary>
+    /// <summary>A user whose ACLs allow all operations on topics, groups and transactions, and none on the cluster.</summary>
     public const string Application = "application";
 
-    /// <summary>May do everything, as the workers of connectors have to.</summary>
+    /// <summary>A user with all permissions, which connector workers need.</summary>
     public const string Administrator = "administrator";
 
     private const string Password = "pencil";
@@ -24,7 +23,7 @@ internal sealed class ClosedCluster : IDisposable
     private readonly NodeCluster _cluster;
     private readonly string _brokers;
 
-    /// <param name="cluster">None of its nodes has been started.</param>
+    /// <param name="cluster">A cluster whose nodes have not started yet.</param>
     public ClosedCluster(NodeCluster cluster)
     {
         using var authority = PrivateAuthority.Create("authority", TimeProvider.System.GetUtcNow());
@@ -53,7 +52,7 @@ internal sealed class ClosedCluster : IDisposable
         }
     }
 
-    /// <summary>Of librdkafka, for <see cref="Application"/>; new ones each time.</summary>
+    /// <summary>Returns a new copy of the librdkafka settings for <see cref="Application"/>.</summary>
     public Dictionary<string, string> KafkaSettings() => new()
     {
         ["bootstrap.servers"] = _brokers,
@@ -66,7 +65,7 @@ internal sealed class ClosedCluster : IDisposable
 
     private string Authority => Path.Combine(_folder.Path, "authority.crt");
 
-    /// <summary>Makes users and rules, once the nodes run.</summary>
+    /// <summary>Creates the users and ACLs. The nodes must be running.</summary>
     public async Task LetInAsync(CancellationToken end)
     {
         ResourceKind[] kinds = [ResourceKind.Topic, ResourceKind.Group, ResourceKind.TransactionalId];

@@ -4,20 +4,20 @@ using NodeCluster = ActorBroker.MultiNode.Cluster;
 
 namespace ActorBroker.Fire;
 
-/// <summary>Runs a plan, and tells the outcome as an exit code.</summary>
+/// <summary>Runs a plan and reports the outcome as an exit code.</summary>
 internal static class FireCommand
 {
-    /// <summary>Of the node whose disk fills up. What it writes in an hour has room.</summary>
+    /// <summary>The size of the disk that gets filled. It holds an hour of the node's writes.</summary>
     private const int DiskMegabytes = 1024;
 
-    /// <summary>Small segments, so that they roll, are compacted and go while it burns.</summary>
+    /// <summary>Small segments, so that they roll, are compacted and are deleted during the run.</summary>
     private const string Config = """
         broker.log { segment-bytes = 4 MiB, batch-bytes-max = 1 MiB }
         broker.storage.retention-check-interval = 10s
         broker.cluster { records-per-snapshot = 500, balance-delay = 10s }
         """;
 
-    /// <returns>0: every promise was kept; 1: one was not; 130: it was interrupted.</returns>
+    /// <returns>0 if all checks passed, 1 if one failed, 130 if the run was interrupted.</returns>
     public static async Task<int> RunAsync(FirePlan plan, CancellationToken end)
     {
         Console.WriteLine($"fire {plan}");
@@ -41,7 +41,7 @@ internal static class FireCommand
         }
     }
 
-    /// <summary>Null: this user may not mount; no disk fills up then.</summary>
+    /// <summary>Returns null if this user may not mount. The run then has no full-disk faults.</summary>
     private static SmallDisk? TryMount()
     {
         try
@@ -55,7 +55,7 @@ internal static class FireCommand
         }
     }
 
-    /// <summary>A line for all that happens, with its time.</summary>
+    /// <summary>Prints each event with a timestamp.</summary>
     private sealed class Report : ITestOutputHelper
     {
         private readonly TimeProvider _clock = TimeProvider.System;

@@ -2,26 +2,26 @@ using System.Globalization;
 
 namespace ActorBroker.Fire;
 
-/// <summary>What a run does.</summary>
-/// <param name="Time">How long things happen to the nodes. Start, calm before and after, and comparisons come on top: some five minutes.</param>
-/// <param name="Seed">Decides what happens, to which node and for how long; not how the operating system schedules them.</param>
+/// <summary>The options of a chaos test run.</summary>
+/// <param name="Time">How long faults are injected. Start-up, the fault-free periods and the checks add about five minutes.</param>
+/// <param name="Seed">Determines the faults, their nodes and their durations, but not the operating system's scheduling.</param>
 internal sealed record FirePlan(TimeSpan Time, int Seed)
 {
     public const int Nodes = 5;
 
-    /// <summary>Part of the name of the faults that happen, to look for the cause of one thing; empty: all.</summary>
+    /// <summary>Restricts the run to faults whose names contain this text. Empty allows all.</summary>
     public string Only { get; init; } = "";
 
     /// <summary>Divides the rate of every load. At 1, the run keeps two cores busy.</summary>
     public int Slowdown { get; init; } = 1;
 
-    /// <summary>Nothing happens for so long, before and after, so that the nodes can be compared with themselves.</summary>
+    /// <summary>The fault-free period before and after the faults, for comparing each node's resource usage.</summary>
     public TimeSpan Calm { get; init; } = TimeSpan.FromSeconds(45);
 
-    /// <summary>After whatever has happened, all replicas are in sync again within this time.</summary>
+    /// <summary>After any fault, all replicas must be in sync again within this time.</summary>
     public TimeSpan HealedWithin { get; init; } = TimeSpan.FromMinutes(3);
 
-    /// <summary>Null: these are no options.</summary>
+    /// <summary>Returns null if the arguments are invalid.</summary>
     public static FirePlan? Parse(string[] args)
     {
         var plan = new FirePlan(TimeSpan.FromMinutes(60), Environment.ProcessId);

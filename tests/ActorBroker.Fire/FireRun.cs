@@ -14,9 +14,8 @@ using NodeCluster = ActorBroker.MultiNode.Cluster;
 
 namespace ActorBroker.Fire;
 
-/// <summary>Five nodes under the load of many clients, to which one thing after the other happens. Then every history is compared, and the nodes with what they were
-/// at first.</summary>
-/// <param name="disk">The one of the last node but one; null: none can be made.</param>
+/// <summary>Injects one fault after another into five nodes under load from many clients. Then verifies every history, and compares the nodes' resource usage with the start.</summary>
+/// <param name="disk">The disk of the second-to-last node, or null if it cannot be mounted.</param>
 internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan plan, ITestOutputHelper output)
 {
     private static readonly TimeSpan EndedWithin = TimeSpan.FromMinutes(10);
@@ -76,7 +75,7 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         ]);
     }
 
-    /// <summary>One after the other, also when one fails: a run is too long to learn one thing from each.</summary>
+    /// <summary>Runs every check even if one fails, because a run is too long to reveal only one failure.</summary>
     private static async Task AllAsync(Func<Task>[] checks)
     {
         List<Exception> broken = [];
@@ -98,7 +97,7 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         }
     }
 
-    /// <param name="files">Of connectors.</param>
+    /// <param name="files">The connectors' folder.</param>
     private void Prepare(GuardedFolder files)
     {
         // In a node's folder, which the cluster deletes only after all nodes have stopped.
@@ -128,8 +127,7 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
         }
     }
 
-    /// <summary>Those that are installed. Without kafkajs, whose consumer begins anew by itself where a partition has no leader for a while, and tells nobody; and without
-    /// kcat, which ends there.</summary>
+    /// <summary>Creates workloads for the installed clients, except kafkajs and kcat. When a partition has no leader for a while, the kafkajs consumer silently restarts and kcat exits.</summary>
     private async Task<IReadOnlyList<RoundsLoad>> RoundsAsync(string brokers)
     {
         var here = new List<ClientDriver>();
@@ -151,7 +149,7 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
             .Select((writer, i) => new RoundsLoad(brokers, writer, readers, plan.Seed + i, output, plan.Slowdown))];
     }
 
-    /// <returns>What each node needed before anything had happened.</returns>
+    /// <returns>Each node's resource usage before the first fault.</returns>
     private async Task<IReadOnlyList<NodeUse>> BurnAsync(OrdersLoad orders, Task[] working, CancellationToken end)
     {
         await Pause.ForAsync(plan.Calm, end);
@@ -241,8 +239,8 @@ internal sealed class FireRun(NodeCluster cluster, SmallDisk? disk, FirePlan pla
 
     private NodeUse[] MeasureNodes() => [.. cluster.Nodes.Select(node => NodeUse.Of(node.Role, node.Process.ProcessId))];
 
-    /// <summary>All of them, also when one fails.</summary>
-    /// <exception cref="TimeoutException">One does not end.</exception>
+    /// <summary>Waits for all workloads, even if one fails.</summary>
+    /// <exception cref="TimeoutException">A workload does not stop.</exception>
     private static async Task EndAsync(Task[] working)
     {
         var all = Task.WhenAll(working);

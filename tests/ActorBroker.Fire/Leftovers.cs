@@ -4,8 +4,7 @@ using ActorBroker.MultiNode.Conducting;
 
 namespace ActorBroker.Fire;
 
-/// <summary>Takes all temporary files of this process, and ends the programs that it has started: a run that is interrupted, or broken, leaves clients behind in the
-/// middle of their work.</summary>
+/// <summary>Cleans up this process's temporary files and child processes, because an interrupted or failed run leaves clients running.</summary>
 internal sealed class Leftovers : IDisposable
 {
     private readonly GuardedFolder _folder = new();
@@ -23,7 +22,7 @@ internal sealed class Leftovers : IDisposable
         _folder.Dispose();
     }
 
-    /// <summary>But for the shells that guard folders. On Linux; elsewhere they end by themselves, after a while.</summary>
+    /// <summary>The child processes, except the shells that guard folders. Linux only; elsewhere they exit after a while.</summary>
     private static List<Process> Children()
     {
         var self = string.Create(CultureInfo.InvariantCulture, $"PPid:\t{Environment.ProcessId}");
@@ -38,7 +37,7 @@ internal sealed class Leftovers : IDisposable
         }
         catch (IOException)
         {
-            return false;    // it has ended, or there is no such list here
+            return false;    // the process has exited, or this system has no such list
         }
     }
 }

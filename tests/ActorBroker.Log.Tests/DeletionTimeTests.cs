@@ -2,7 +2,7 @@ using static ActorBroker.Log.Tests.LogFixture;
 
 namespace ActorBroker.Log.Tests;
 
-/// <summary>The log dates by a clock's time of day, and deletes only by its <see cref="UpkeepTime.DeletionMs"/>.</summary>
+/// <summary>The log takes timestamps from the wall clock, but deletes only by <see cref="UpkeepTime.DeletionMs"/>.</summary>
 public sealed class DeletionTimeTests
 {
     private const long Start = 1_700_000_000_000, Year = 365 * TimeSpan.MillisecondsPerDay;

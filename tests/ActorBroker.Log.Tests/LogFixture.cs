@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Log.Tests;
 
-/// <summary>A disk, a clock, and one log on it; words for the story a test tells.</summary>
+/// <summary>A disk, a clock and one log, with helpers for tests.</summary>
 public sealed class LogFixture
 {
     public const string Folder = "/data/topic-0";

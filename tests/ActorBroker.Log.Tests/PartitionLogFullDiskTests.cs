@@ -3,7 +3,7 @@ using static ActorBroker.Log.Tests.LogFixture;
 
 namespace ActorBroker.Log.Tests;
 
-/// <summary>The disk takes no more: what was there before is as it was.</summary>
+/// <summary>A full disk leaves existing records intact.</summary>
 public sealed class PartitionLogFullDiskTests
 {
     private readonly LogFixture _fixture = new();

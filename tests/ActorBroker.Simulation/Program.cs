@@ -4,7 +4,7 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation;
 
-/// <summary>Lives of a cluster, each from one seed.</summary>
+/// <summary>Runs deterministic simulations of a cluster, one per seed.</summary>
 internal static class Program
 {
     private const int ExitFound = 1;

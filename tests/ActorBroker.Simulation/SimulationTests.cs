@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Simulation;
 
-/// <summary>Fixed seeds, in processes of their own: the thread pool of a test has more than one thread.</summary>
+/// <summary>Runs fixed seeds in child processes, because the simulation needs a single-threaded thread pool.</summary>
 public sealed class SimulationTests(ITestOutputHelper output)
 {
     /// <summary>Every seed that has ever found a fault, with the options of that run. Add to it, and never remove.</summary>

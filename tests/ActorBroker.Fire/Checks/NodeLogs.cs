@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Fire.Checks;
 
-/// <summary>Looks for lines that somebody on call would have to ask about: warnings and errors that say nothing of what was done to the nodes, and what is no line of the log.</summary>
+/// <summary>Finds log lines that would puzzle an operator: warnings and errors that the injected faults do not explain, and output that is not in the log format.</summary>
 internal static partial class NodeLogs
 {
     private const int ShownMax = 40;
@@ -23,11 +23,11 @@ internal static partial class NodeLogs
         Assert.True(strange.Length == 0, $"{strange.Length} kinds of lines in the logs of the nodes need an explanation");
     }
 
-    /// <summary>What the nodes say of themselves, and what is noted beside it of their processes.</summary>
+    /// <summary>Routine node output, and the harness's notes about the processes.</summary>
     [GeneratedRegex("^[0-9-]+T[0-9:.]+Z (DEBUG|INFO) |^(ready|stopped) node=|^--- |^expelled: begins again$|^the node was isolated from its cluster; restarting to rejoin$")]
     private static partial Regex Calm();
 
-    /// <summary>What follows from a node that is away, a full disk, a process that was killed while it wrote, a machine that does too much, and says so.</summary>
+    /// <summary>Messages expected from an unreachable node, a full disk, a process killed during a write, or an overloaded machine.</summary>
     [GeneratedRegex(
         """
         (cannot\ be\ reached|was\ unreachable\ for\ too\ long|No\ contact\ with\ the\ metadata\ leader

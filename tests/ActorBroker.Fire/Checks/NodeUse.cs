@@ -3,11 +3,11 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Fire.Checks;
 
-/// <summary>What a node's process holds at a time. On Linux.</summary>
-/// <param name="Files">Those that it has opened, connections included.</param>
+/// <summary>A sample of a node process's resource usage. Linux only.</summary>
+/// <param name="Files">Open file descriptors, including sockets.</param>
 internal sealed record NodeUse(string Node, int Files, int Threads, int Megabytes)
 {
-    /// <summary>So much more is no leak: partitions of internal topics that have come into use, and connections of clients that come and go.</summary>
+    /// <summary>Growth up to this is not a leak: internal topics come into use, and clients connect and disconnect.</summary>
     private const int FilesMore = 200;
 
     /// <summary>Room for code that is compiled later, pooled buffers and uncollected garbage.</summary>
@@ -24,7 +24,7 @@ internal sealed record NodeUse(string Node, int Files, int Threads, int Megabyte
 
     public static int ResidentMegabytes(int processId) => Status(processId, "VmRSS:") / 1024;
 
-    /// <summary>Fails when a node holds more than it did at first.</summary>
+    /// <summary>Fails when a node's usage has grown by more than the allowance.</summary>
     public static void Compare(IReadOnlyList<NodeUse> first, IReadOnlyList<NodeUse> last, ITestOutputHelper output)
     {
         foreach (var (before, after) in first.Zip(last))
@@ -47,7 +47,7 @@ internal sealed record NodeUse(string Node, int Files, int Threads, int Megabyte
         return int.Parse(line[field.Length..].Trim().Split(' ')[0], CultureInfo.InvariantCulture);
     }
 
-    /// <summary>.NET opens nothing that a child would inherit. librdkafka does: a node that is started again gets the pipes of all clients in this process.</summary>
+    /// <summary>Whether the node opened the descriptor itself. .NET opens nothing inheritable, but librdkafka does, so a restarted node inherits the pipes of all clients in this process.</summary>
     private static bool IsOwn(string descriptor)
     {
         try

@@ -4,30 +4,30 @@ using NodeCluster = ActorBroker.MultiNode.Cluster;
 
 namespace ActorBroker.Fire.Faults;
 
-/// <summary>Chooses what happens next.</summary>
-/// <param name="disk">Of <see cref="NodeWithSmallDisk"/>; null: it never fills up.</param>
-/// <param name="only">What the names of all of them contain.</param>
+/// <summary>Chooses the next fault.</summary>
+/// <param name="disk">The disk of <see cref="NodeWithSmallDisk"/>, or null for no full-disk faults.</param>
+/// <param name="only">Only faults whose names contain this text are chosen.</param>
 internal sealed class FaultPlan(NodeCluster cluster, SmallDisk? disk, int seed, string only)
 {
     public const int NodeWithSmallDisk = 4;
 
-    /// <summary>The others are the node program itself, which has the machine's clock, and runs connectors.</summary>
+    /// <summary>The other nodes run the real node program, which uses the system clock and runs connectors.</summary>
     public static readonly int[] NodesWithSteppedClocks = [3, 4];
 
-    /// <summary>Its process is killed with all others only, and not late: what it needs then shows whether anything grows.</summary>
+    /// <summary>This node is killed only together with all others, and not late in the run, so that its resource usage reveals leaks.</summary>
     public const int LastingNode = 5;
 
-    /// <summary>After 15 s the others expel a node that they do not hear; it begins again by itself.</summary>
+    /// <summary>Longer than the 15 s after which an unreachable node is removed from the cluster and restarts itself.</summary>
     private const double LongSeconds = 25;
 
-    /// <summary>After as many, there is none that is wanted.</summary>
+    /// <summary>After this many draws, no fault is assumed to match the filter.</summary>
     private const int DrawsMax = 1000;
 
     private static readonly LinkFault Bad = new(Delay: TimeSpan.FromMilliseconds(30), Loss: 0.05);
 
     private readonly Random _random = new(seed);
 
-    /// <param name="isLate">The lasting node's process stays from now on.</param>
+    /// <param name="isLate">Whether the long-lived node must no longer be killed.</param>
     public Fault Next(bool isLate)
     {
         for (var draw = 0; draw < DrawsMax; draw++)

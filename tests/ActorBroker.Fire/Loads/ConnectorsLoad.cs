@@ -9,9 +9,9 @@ using Microsoft.Data.Sqlite;
 
 namespace ActorBroker.Fire.Loads;
 
-/// <summary>Numbered lines of a file that grows and is rotated, which connectors in the nodes bring to a topic, and from there to a table and a lake.</summary>
-/// <param name="client">Of an administrator.</param>
-/// <param name="folder">Which the workers reach.</param>
+/// <summary>Appends numbered lines to a rotating file. Connectors on the nodes copy them to a topic, and from there to a table and a lake.</summary>
+/// <param name="client">An administrator's client.</param>
+/// <param name="folder">A folder that the workers can access.</param>
 internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder, int slowdown) : IFireLoad
 {
     public const string Topic = "lines";
@@ -23,7 +23,7 @@ internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder, 
 
     private int _written;
 
-    /// <summary>Before anything happens to the nodes.</summary>
+    /// <summary>Call before the first fault.</summary>
     public async Task DescribeAsync(CancellationToken end)
     {
         await File.WriteAllTextAsync(Growing, "", end);

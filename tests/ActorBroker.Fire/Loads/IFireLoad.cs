@@ -1,12 +1,12 @@
 namespace ActorBroker.Fire.Loads;
 
-/// <summary>Applications that go on whatever happens to the nodes, and know afterwards what has to be there.</summary>
+/// <summary>A workload that keeps running through all faults and verifies its data afterwards.</summary>
 internal interface IFireLoad
 {
-    /// <summary>Works until it is told that it is enough, and ends what it has begun. Fails when something happens that no application should see.</summary>
+    /// <summary>Runs until cancelled, then finishes pending work. Throws on an error that no application should see.</summary>
     Task RunAsync(CancellationToken enough);
 
-    /// <summary>Compares what is there with what was promised. Called once, when nothing happens any more.</summary>
-    /// <returns>What was compared, in a line.</returns>
+    /// <summary>Checks the stored data against the guarantees. Called once, after the last fault.</summary>
+    /// <returns>A one-line summary of the check.</returns>
     Task<string> VerifyAsync(CancellationToken end);
 }

@@ -4,7 +4,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Fire.Loads;
 
-/// <summary>Numbered records of an idempotent native producer, with a group's only member that follows it.</summary>
+/// <summary>Numbered records from an idempotent native producer, read by a group with one member.</summary>
 internal sealed class OrdersLoad : IFireLoad, IAsyncDisposable
 {
     public const string Topic = "orders";
@@ -27,7 +27,7 @@ internal sealed class OrdersLoad : IFireLoad, IAsyncDisposable
 
     public PacedWriter Writer { get; }
 
-    /// <summary>For an acknowledgement that came in this time.</summary>
+    /// <summary>The longest wait for an acknowledgement that arrived in this interval.</summary>
     public TimeSpan LongestWait(long from, long to) => TimeSpan.FromMicroseconds(Writer.Waits(from, to).Percentile(1));
 
     public Task RunAsync(CancellationToken enough) => Task.WhenAll(Writer.RunAsync(enough), _follower.RunAsync(enough));

@@ -6,7 +6,7 @@ using Copied = Confluent.Kafka.ConsumeResult<byte[]?, byte[]?>;
 
 namespace ActorBroker.Fire.Loads;
 
-/// <summary>Copies all orders in transactions of librdkafka, together with its positions. Its instances end without a word in the middle of a transaction now and then.</summary>
+/// <summary>Copies all orders, and commits their offsets, in librdkafka transactions. Instances occasionally crash in the middle of a transaction.</summary>
 internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, OrdersLoad orders) : IFireLoad
 {
     public const string Topic = "copies";
@@ -17,7 +17,7 @@ internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, Or
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Longer than a member is missed that has gone without a word.</summary>
+    /// <summary>Longer than the group needs to detect a crashed member.</summary>
     private static readonly TimeSpan Nothing = TimeSpan.FromSeconds(20);
 
     private int _instances;
@@ -43,8 +43,8 @@ internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, Or
         return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {count.Read:N0} orders copied exactly once by {_instances + 1:N0} instances, {_failures:N0} of which could not go on, and {_stuck:N0} hung in librdkafka");
     }
 
-    /// <summary>One instance.</summary>
-    /// <returns>There is nothing left to copy, and nothing more will come.</returns>
+    /// <summary>Runs one instance.</summary>
+    /// <returns>Whether the input has ended and is fully copied.</returns>
     private bool Work(CancellationToken enough)
     {
         using var consumer = new ConsumerBuilder<byte[]?, byte[]?>(new ConsumerConfig(closed.KafkaSettings())
@@ -82,7 +82,7 @@ internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, Or
                 if (copied >= InstanceRecords)
                 {
                     producer.Flush(Patience);
-                    return false;    // without a word: the next instance ends its transaction
+                    return false;    // simulates a crash: the next instance aborts the transaction
                 }
 
                 var positions = read.GroupBy(record => record.TopicPartition).Select(partition => new TopicPartitionOffset(partition.Key, partition.Max(record => record.Offset.Value) + 1));
@@ -99,12 +99,12 @@ internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, Or
         }
         catch (KafkaException)
         {
-            // A node was lost at a bad moment, or the group has changed: the next instance goes on from what is committed.
+            // A node failed or the group rebalanced. The next instance resumes from the committed offsets.
             _failures++;
         }
         finally
         {
-            // One that is still in a call cannot be disposed; the next instance fences it.
+            // A producer that is stuck in a call cannot be disposed; the next instance fences it.
             if (!isStuck) producer.Dispose();
         }
 
@@ -112,7 +112,7 @@ internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, Or
 
         static void Drop(object instance, LogMessage message)
         {
-            // Nodes come and go.
+            // Expected while nodes fail.
         }
     }
 
@@ -125,7 +125,7 @@ internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, Or
         return true;
     }
 
-    /// <returns>None: nothing comes for long.</returns>
+    /// <returns>An empty list if no record arrives for a long time.</returns>
     private static List<Copied> Read(IConsumer<byte[]?, byte[]?> consumer, CancellationToken enough)
     {
         var read = new List<Copied>();

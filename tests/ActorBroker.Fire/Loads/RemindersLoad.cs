@@ -5,7 +5,7 @@ using ActorBroker.Client;
 
 namespace ActorBroker.Fire.Loads;
 
-/// <summary>Numbered records that are to come some seconds later, so that hundreds wait whenever something happens.</summary>
+/// <summary>Numbered records that are delayed by some seconds, so that hundreds are pending during every fault.</summary>
 internal sealed class RemindersLoad(BrokerClient client, int seed, int slowdown) : IFireLoad
 {
     public const string Topic = "reminders";
@@ -24,7 +24,7 @@ internal sealed class RemindersLoad(BrokerClient client, int seed, int slowdown)
         {
             for (; !enough.IsCancellationRequested; _written++)
             {
-                // A time, and no delay: that would count from the clock of the leader, which may be an hour ahead just now.
+                // An absolute time, because a delay would count from the leader's clock, which may be an hour ahead.
                 var due = TimeProvider.System.GetUtcNow() + (DelayMax * random.NextDouble());
                 await producer.SendAsync(new ProducerRecord<int, int>(Topic, _written, _written).DeliverAt(due), CancellationToken.None);
                 await Pause.ForAsync(Pace * slowdown, CancellationToken.None);

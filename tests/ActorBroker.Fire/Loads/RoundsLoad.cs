@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.Fire.Loads;
 
-/// <summary>One client after the other creates a topic and writes to it, another one reads it in a group of its own, what came back is compared, and the topic is deleted.</summary>
+/// <summary>In each round, one client creates a topic and writes to it, and another reads it in a new group. The records are compared and the topic is deleted.</summary>
 internal sealed class RoundsLoad(
     string brokers, ClientDriver writer, IReadOnlyList<ClientDriver> readers, int seed, ITestOutputHelper output, int slowdown) : IFireLoad
 {
@@ -18,7 +18,7 @@ internal sealed class RoundsLoad(
     private const int RecordsPerSecond = 50;
     private static readonly TimeSpan RestartPause = TimeSpan.FromSeconds(3);
 
-    /// <summary>A partition that has no leader for as long as most of its nodes are away fails all of them in this time.</summary>
+    /// <summary>Enough attempts to outlast a partition that has lost its majority.</summary>
     private const int AttemptsMax = 20;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
@@ -56,7 +56,7 @@ internal sealed class RoundsLoad(
     {
         using var admin = new BrokerAdmin(new AdminOptions(brokers.Split(',')));
 
-        // A client's late question has a deleted topic made anew, with one partition.
+        // A client's late request can auto-create a deleted topic again, with one partition.
         var left = (await admin.ListTopicsAsync(ct: end)).Where(topic => topic.Name.StartsWith(writer.Name, StringComparison.Ordinal) && topic.Partitions.Length == Partitions);
         Assert.Empty(left);
         return string.Create(CultureInfo.InvariantCulture, $"{writer.Name}: {_rounds:N0} topics created, written, read by others, and deleted; {_rounds * Records:N0} records. {_failedReads:N0} readers had to be started again");
@@ -73,7 +73,7 @@ internal sealed class RoundsLoad(
             }
             catch (TopicExistsException)
             {
-                return true;    // the answer to an attempt before was lost with its node
+                return true;    // the response to an earlier attempt was lost with its node
             }
             catch (BrokerException early) when (early.Error == SessionError.InvalidReplicationFactor)
             {
@@ -102,7 +102,7 @@ internal sealed class RoundsLoad(
         }
     }
 
-    /// <summary>A small program of one of the clients, which ends at an error that its library passes on. As a service manager does, this starts it again.</summary>
+    /// <summary>Runs a client program, which exits on a library error, and restarts it as a service manager would.</summary>
     private async Task<IReadOnlyList<KafkaRecord>> ReadAsync(string topic, ClientDriver reader, bool inGroup)
     {
         for (var attempt = 1; ; attempt++)

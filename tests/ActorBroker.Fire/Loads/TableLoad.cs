@@ -8,7 +8,7 @@ using ActorBroker.Tests.Support;
 namespace ActorBroker.Fire.Loads;
 
 /// <summary>Numbered JSON records in a tiered topic, which the nodes write to an Iceberg table.</summary>
-/// <param name="client">Of an administrator.</param>
+/// <param name="client">An administrator's client.</param>
 /// <param name="brokers">For the query tool, without authentication.</param>
 internal sealed class TableLoad(BrokerClient client, string brokers, int slowdown) : IFireLoad
 {

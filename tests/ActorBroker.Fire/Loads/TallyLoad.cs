@@ -7,7 +7,7 @@ using ActorBroker.Streams;
 
 namespace ActorBroker.Fire.Loads;
 
-/// <summary>A topology that counts all orders exactly once, by the last digit of their numbers. One of its two instances stays, the other one comes and goes.</summary>
+/// <summary>A topology that counts all orders exactly once, by the last digit of their numbers. One instance keeps running, and the other joins and leaves.</summary>
 internal sealed class TallyLoad(NativeSystem application, OrdersLoad orders) : IFireLoad
 {
     public const string Topic = "tallies";
@@ -21,7 +21,7 @@ internal sealed class TallyLoad(NativeSystem application, OrdersLoad orders) : I
 
     public async Task<string> VerifyAsync(CancellationToken end)
     {
-        // As each partition's numbers begin with 0.
+        // Each partition's numbers start at 0.
         var expected = Enumerable.Range(0, Keys).Select(key => orders.Writer.Written.Sum(written => (written + Keys - 1 - key) / Keys)).ToArray();
         using var caughtUp = CancellationTokenSource.CreateLinkedTokenSource(end);
         var counting = CountAsync(caughtUp.Token);

@@ -3,7 +3,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Fire.Loads;
 
-/// <summary>What is done with a record.</summary>
+/// <summary>Handles one record.</summary>
 internal delegate void TakeRecord(int partition, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
 
 /// <summary>Reads a topic from its beginning to its present end, without what was aborted.</summary>

@@ -6,7 +6,7 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Fire.Loads;
 
-/// <summary>A group on the orders whose members come and go, some of the classic protocol, some of the new one. Together they read everything.</summary>
+/// <summary>A group whose members join and leave, using both the classic and the consumer protocol. Together they must read all orders.</summary>
 internal sealed class VisitorsLoad(ClosedCluster closed, OrdersLoad orders, int seed) : IFireLoad
 {
     private const string Group = "visitors";
@@ -44,7 +44,7 @@ internal sealed class VisitorsLoad(ClosedCluster closed, OrdersLoad orders, int 
         }
     }
 
-    /// <summary>One more member reads what the others have left.</summary>
+    /// <summary>Reads the remaining records with one more member.</summary>
     public async Task<string> VerifyAsync(CancellationToken end)
     {
         var last = Join();
@@ -80,7 +80,7 @@ internal sealed class VisitorsLoad(ClosedCluster closed, OrdersLoad orders, int 
         }
     }
 
-    /// <summary>Null: they have all.</summary>
+    /// <summary>Returns null if the members have read every record.</summary>
     private string? Missing()
     {
         for (var partition = 0; partition < _read.Length; partition++)

@@ -58,7 +58,7 @@ public sealed class BatchAllocationTests
 
     private static void AssertAllocatesNothing(Action action)
     {
-        action();   // code and static fields come into being here
+        action();    // warms up the JIT and static fields
         var before = GC.GetAllocatedBytesForCurrentThread();
         for (var i = 0; i < 10; i++) action();
         Assert.Equal(0, GC.GetAllocatedBytesForCurrentThread() - before);

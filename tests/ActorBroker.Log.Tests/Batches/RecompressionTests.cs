@@ -61,7 +61,7 @@ public sealed class RecompressionTests
         Assert.Equal(whole.Length, exact!.Length);
         Assert.Null(Recompression.Run(batch, to, PayloadCodec.UsualLevel(to), whole.Length - 1));
         Assert.Null(Recompression.Run(batch, to, PayloadCodec.UsualLevel(to), 100));
-        using var next = Recompression.Run(batch, to, PayloadCodec.UsualLevel(to), whole.Length);    // nothing is left of the ones that were given up
+        using var next = Recompression.Run(batch, to, PayloadCodec.UsualLevel(to), whole.Length);    // abandoned attempts leave no state behind
         Assert.True(next!.Bytes.Span.SequenceEqual(whole.Bytes.Span));
     }
 

@@ -3,14 +3,14 @@ using ActorBroker.Testing;
 
 namespace ActorBroker.Log.Tests.Cleaning;
 
-/// <summary>A log of keyed records beside a plain map, and all that was ever written.</summary>
+/// <summary>A log of keyed records, with a reference map and the history of all writes.</summary>
 public sealed class KeyedLog
 {
     public static readonly CleaningRules AtOnce = new(0, TimeSpan.Zero, null, TimeSpan.FromHours(1), Offset.Zero);
 
     private static readonly CompressionCodec[] Codecs = [CompressionCodec.None, CompressionCodec.None, CompressionCodec.Lz4, CompressionCodec.Snappy];
 
-    /// <summary>Of the producer that writes in transactions, keys of its own.</summary>
+    /// <summary>The ID of the transactional producer, which writes a separate set of keys.</summary>
     private const long Transactional = 100;
 
     private readonly Random _random;
@@ -29,7 +29,7 @@ public sealed class KeyedLog
 
     public PartitionLog Log { get; set; }
 
-    /// <summary>What a reader from the beginning has to find.</summary>
+    /// <summary>The state that a consumer must find when it reads from the beginning.</summary>
     public Dictionary<string, string> Map { get; } = [];
 
     /// <summary>All records by offset; a null value is a tombstone.</summary>
@@ -104,8 +104,8 @@ public sealed class KeyedLog
         Assert.Equal(AppendVerdict.Appended, Log.Append(writer.ToArray(), new LeaderEpoch(Epoch)).Verdict);
     }
 
-    /// <summary>Compacts what can be compacted.</summary>
-    /// <param name="beforeCompletion">Called when a step has done its part, and the log does not know yet.</param>
+    /// <summary>Runs compaction.</summary>
+    /// <param name="beforeCompletion">Called after a step has run and before the log applies its result.</param>
     /// <returns>Whether there was anything to do.</returns>
     public bool Clean(CleaningRules? rules = null, int keysMax = 1000, int bytesAtOnce = 500, Action? inBetween = null, Action? beforeCompletion = null)
     {
@@ -123,7 +123,7 @@ public sealed class KeyedLog
         return true;
     }
 
-    /// <summary>All that is in the log, which has to hang together, without what was aborted: as clients read it.</summary>
+    /// <summary>Reads the whole log as a client does, without aborted records, and checks its consistency.</summary>
     public List<(long Offset, string Key, string? Value)> Read()
     {
         var (found, next) = (new List<(long, string, string?)>(), Log.FirstBatch);
@@ -162,7 +162,7 @@ public sealed class KeyedLog
         return found;
     }
 
-    /// <summary>A reader from the beginning has what the map has, and what is compacted has each key once.</summary>
+    /// <summary>Checks that the log matches the map, and that the compacted part has each key once.</summary>
     public void Check()
     {
         EndTransaction(_random.Next(2) == 0);

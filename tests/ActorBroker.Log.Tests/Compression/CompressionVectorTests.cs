@@ -15,7 +15,7 @@ public sealed class CompressionVectorTests
         .Deserialize<Vector[]>(File.ReadAllText(Path.Combine(Folder(), "vectors.json")), WithNames)!
         .ToDictionary(vector => vector.Name));
 
-    /// <summary>Streams that are good, but not for all clients.</summary>
+    /// <summary>Valid streams that some clients cannot read.</summary>
     private static readonly Dictionary<string, BatchError> Refused = new()
     {
         ["zstd-three-frames"] = BatchError.BytesAfterStream,
@@ -103,7 +103,7 @@ public sealed class CompressionVectorTests
         }
     }
 
-    /// <summary>Xerial chunks are whole without those that would follow; nothing else is.</summary>
+    /// <summary>Only a Xerial stream that is cut between two chunks is still valid.</summary>
     private static bool IsWholePrefix(Vector vector, int cutAt, int plainBytes) =>
         vector.Name.EndsWith("xerial", StringComparison.Ordinal) && plainBytes % 32_768 == 0 && cutAt >= 16;
 

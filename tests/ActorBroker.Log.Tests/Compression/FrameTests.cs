@@ -26,7 +26,7 @@ public sealed class FrameTests
         AssertRefused(codec, [.. one, .. one], BatchError.BytesAfterStream);
         AssertRefused(codec, [.. one, .. empty.Bytes.Span], BatchError.BytesAfterStream);
         AssertRefused(codec, [.. empty.Bytes.Span, .. one], BatchError.BytesAfterStream);
-        if (codec != CompressionCodec.Snappy)    // whose stream has no end: what follows is a chunk
+        if (codec != CompressionCodec.Snappy)    // a Snappy stream has no end marker, so trailing bytes are another chunk
         {
             AssertRefused(codec, [.. one, 0], BatchError.BytesAfterStream);
             AssertRefused(codec, [.. one, .. skippable], BatchError.BytesAfterStream);
@@ -54,7 +54,7 @@ public sealed class FrameTests
         else Assert.Equal([0, 2, 3], Decompress(CompressionCodec.Lz4, frame));
     }
 
-    /// <summary>In many blocks, which leave the window while the checksum goes on.</summary>
+    /// <summary>The frame has many blocks, so the checksum covers blocks that have left the window.</summary>
     [Fact]
     public void The_content_checksum_of_a_large_LZ4_frame_is_that_of_all_its_blocks()
     {

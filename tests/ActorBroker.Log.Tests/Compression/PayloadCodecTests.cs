@@ -83,7 +83,7 @@ public sealed class PayloadCodecTests
             var error = PayloadCodec.Decompress(codec, whole.Bytes.Span[..length], 5_000, out var plain);
             using (plain)
             {
-                // A xerial stream of no chunks is whole, and says nothing.
+                // A Xerial stream without chunks is valid and empty.
                 if (codec == CompressionCodec.Snappy && length == 16) Assert.Equal(0, plain?.Length);
                 else Assert.NotEqual(BatchError.None, error);
             }

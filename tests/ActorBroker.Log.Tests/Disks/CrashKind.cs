@@ -1,6 +1,6 @@
 namespace ActorBroker.Testing;
 
-/// <summary>What a crash takes of what was written and not flushed.</summary>
+/// <summary>Which unflushed writes a crash loses.</summary>
 public enum CrashKind
 {
     /// <summary>The process was killed: the operating system still has everything.</summary>
@@ -9,7 +9,7 @@ public enum CrashKind
     /// <summary>Power loss before anything reached the disk.</summary>
     LoseUnflushed,
 
-    /// <summary>Power loss: of each file the first writes survive, the last of them up to any byte; of each folder the first changes.</summary>
+    /// <summary>Power loss: a prefix of each file's writes and of each folder's changes survives. The last write may be torn.</summary>
     TearWrites,
 
     /// <summary>Power loss: each sector survives or not, in no order; file lengths are anything between old and new.</summary>

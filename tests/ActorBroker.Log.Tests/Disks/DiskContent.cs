@@ -1,6 +1,6 @@
 namespace ActorBroker.Testing;
 
-/// <summary>The bytes of one file of a <see cref="MemoryDisk"/>: as programs see them, and as the platter has them.</summary>
+/// <summary>The cached and the durable bytes of one file of a <see cref="MemoryDisk"/>.</summary>
 internal sealed class DiskContent
 {
     public const int SectorBytes = 512;
@@ -48,7 +48,7 @@ internal sealed class DiskContent
         _unflushed.Clear();
     }
 
-    /// <summary>Decides what is left. Afterwards that is durable.</summary>
+    /// <summary>Chooses the bytes that survive the crash, and makes them durable.</summary>
     public void Crash(CrashKind kind, Random random)
     {
         if (_unflushed.Count > 0 && kind == CrashKind.LoseUnflushed) Restore(_durable);

@@ -1,6 +1,6 @@
 namespace ActorBroker.Testing;
 
-/// <summary>What a fault can be put on.</summary>
+/// <summary>The operations into which a fault can be injected.</summary>
 public enum DiskOperation
 {
     Open,

@@ -4,9 +4,7 @@ using ActorBroker.Log.Files;
 namespace ActorBroker.Testing;
 
 /// <summary>A disk in memory that can fail, fill up, and crash: what was not flushed may be lost, torn or kept in part.</summary>
-/// <remarks>Files are durable by <see cref="ILogFile.Flush"/>; names by <see cref="FlushFolder"/>, and by nothing else. Changes of names reach
-/// the disk in order, as a journal's do. Deterministic: chance comes from the generator that <see cref="Crash"/> is given.
-/// Safe from any thread.</remarks>
+/// <remarks><see cref="ILogFile.Flush"/> makes contents durable, and only <see cref="FlushFolder"/> makes names durable. Name changes reach the disk in order, as on a journaling file system. All randomness comes from the generator passed to <see cref="Crash"/>. Thread-safe.</remarks>
 public sealed class MemoryDisk : ILogFiles
 {
     private readonly Lock _gate = new();
@@ -40,13 +38,13 @@ public sealed class MemoryDisk : ILogFiles
     /// <summary>Behaves like Linux after an injected flush fault: see <see cref="DiskContent.DropUnflushed"/>.</summary>
     public bool DropsPagesOfFailedFlush { get; set; }
 
-    /// <summary>Of this file, or all in this folder, it says that they are durable, and flushes nothing: a defect that tests of a whole node have to find.</summary>
+    /// <summary>Flushes of this file, or of the files in this folder, succeed but do nothing: an injected bug that node-level tests must detect.</summary>
     public string? IgnoresFlushesIn { get; set; }
 
-    /// <summary>Tells when a file was last written.</summary>
+    /// <summary>The source of file modification times.</summary>
     public TimeProvider Clock { get; set; } = TimeProvider.System;
 
-    /// <summary>Called with the path before a file is flushed, on the thread that flushes: a slow disk takes its time here.</summary>
+    /// <summary>Called with the path before a file is flushed, on the flushing thread. Block here to simulate a slow disk.</summary>
     public Action<string> Flushing { get; set; } = _ => { };
 
     /// <summary>Called with the path for every operation that takes an fsync on a real disk.</summary>
@@ -57,19 +55,19 @@ public sealed class MemoryDisk : ILogFiles
 
     public long BytesRead { get; private set; }
 
-    /// <summary>Files that are open now: those of before a crash do not count.</summary>
+    /// <summary>The number of open files, excluding those opened before a crash.</summary>
     public int OpenFiles { get; private set; }
 
     /// <summary>Makes a later call fail.</summary>
-    /// <param name="nameEnding">Only calls on paths that end so count.</param>
+    /// <param name="nameEnding">Only calls on paths with this suffix count.</param>
     /// <param name="after">Number of such calls that still succeed.</param>
-    /// <param name="bytesWritten">Of a write: how much of it happens all the same.</param>
+    /// <param name="bytesWritten">For a write: the number of bytes written before it fails.</param>
     public void Fail(DiskOperation operation, string nameEnding = "", int after = 0, int bytesWritten = 0)
     {
         lock (_gate) _faults.Add(new Fault(operation, nameEnding, bytesWritten) { Left = after });
     }
 
-    /// <summary>After so many changes of whatever kind the disk takes no more of them, until <see cref="Crash"/>.</summary>
+    /// <summary>Fails every change after this many, until <see cref="Crash"/>.</summary>
     public void FailAfter(int changes)
     {
         lock (_gate) _changesLeft = changes;
@@ -84,7 +82,7 @@ public sealed class MemoryDisk : ILogFiles
         }
     }
 
-    /// <summary>Ends the life of all open files and decides what is left on the disk.</summary>
+    /// <summary>Invalidates all open files and chooses the data that survives.</summary>
     public void Crash(CrashKind kind, Random random)
     {
         lock (_gate)
@@ -108,7 +106,7 @@ public sealed class MemoryDisk : ILogFiles
         }
     }
 
-    /// <summary>A copy of everything as programs see it now, all of it durable.</summary>
+    /// <summary>Copies the current contents to a new disk, on which they are durable.</summary>
     public MemoryDisk Copy()
     {
         lock (_gate)

@@ -2,7 +2,7 @@ using ActorBroker.Testing;
 
 namespace ActorBroker.Log.Tests.Models;
 
-/// <summary>A log and the simplest thing that behaves like it: a list of batches. Steps do the same to both; checks compare.</summary>
+/// <summary>A log and its reference model, a list of batches. Each step changes both, and the checks compare them.</summary>
 public sealed class LogModel
 {
     private readonly LogFixture _fixture = new();
@@ -184,7 +184,7 @@ public sealed class LogModel
                 isBroken = true;
             }
 
-            // A truncation may have got as far as it likes, so what it spared is all that is promised.
+            // A truncation may have stopped at any point, so only the records below it are guaranteed.
             flushed = Offset.Min(Offset.Max(flushed, Log.Offsets.Flushed), Offset.Min(Log.Offsets.End, End));
         }
 
@@ -234,7 +234,7 @@ public sealed class LogModel
             var last = LastOf(_producerIds[i]);
             if (last is null)
             {
-                // Whether the log still knows this producer depends on the snapshots that survived: another takes its place.
+                // Whether the log still knows this producer depends on which snapshots survived, so replace it.
                 _nextSequence.Remove(_producerIds[i]);
                 _producerIds[i] += _producerIds.Length;
             }
@@ -247,7 +247,7 @@ public sealed class LogModel
 
     private ModelBatch? LastOf(long producerId) => _batches.FindLast(batch => batch.ProducerId == producerId && batch.Base >= _start);
 
-    /// <summary>A random batch border from an offset on.</summary>
+    /// <summary>A random batch boundary at or after an offset.</summary>
     private Offset Border(Offset from)
     {
         var borders = _batches.Where(batch => batch.Base >= from).Select(batch => batch.Base).Append(End).ToArray();

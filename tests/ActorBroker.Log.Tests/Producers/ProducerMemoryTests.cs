@@ -2,7 +2,7 @@ using static ActorBroker.Log.Tests.LogFixture;
 
 namespace ActorBroker.Log.Tests.Producers;
 
-/// <summary>What is remembered of producers, how long, and across what.</summary>
+/// <summary>Which producer state the log keeps, for how long, and across which events.</summary>
 public sealed class ProducerMemoryTests
 {
     private readonly LogFixture _fixture = new() { Settings = Small with { SegmentBytes = 500 } };

@@ -3,7 +3,7 @@ using static ActorBroker.Log.Tests.LogFixture;
 
 namespace ActorBroker.Log.Tests.Recovery;
 
-/// <summary>What no crash explains is refused, and nothing on the disk is changed.</summary>
+/// <summary>Corruption that a crash cannot explain is refused, and the disk is left unchanged.</summary>
 public sealed class DamageTests
 {
     private readonly LogFixture _fixture = new() { Settings = Small with { SegmentBytes = 500 } };

@@ -2,7 +2,7 @@ using static ActorBroker.Log.Tests.LogFixture;
 
 namespace ActorBroker.Log.Tests.Recovery;
 
-/// <summary>Everything beside the segments can be lost and is made again; what is not ours is left alone.</summary>
+/// <summary>Auxiliary files are rebuilt when they are lost. Foreign files are left alone.</summary>
 public sealed class SideFileTests
 {
     private readonly LogFixture _fixture = new() { Settings = Small with { SegmentBytes = 1000 } };
@@ -64,7 +64,7 @@ public sealed class SideFileTests
         _fixture.Written(25).Close();
         using (var index = _fixture.Disk.Open(IndexPath(0)))
         {
-            index.Write([0xff, 0xff, 0xff, 0xff], OffsetIndex.EntryBytes);    // offset -1, which is no offset's at all
+            index.Write([0xff, 0xff, 0xff, 0xff], OffsetIndex.EntryBytes);    // offset -1, which is never valid
         }
 
         var log = _fixture.Open();

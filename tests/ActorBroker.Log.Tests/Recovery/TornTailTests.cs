@@ -3,7 +3,7 @@ using static ActorBroker.Log.Tests.LogFixture;
 
 namespace ActorBroker.Log.Tests.Recovery;
 
-/// <summary>What a crash leaves at the end of a log, and what is cut.</summary>
+/// <summary>Recovery of the tail that a crash leaves in a log.</summary>
 public sealed class TornTailTests
 {
     private readonly LogFixture _fixture = new();

@@ -3,7 +3,7 @@ using ActorBroker.Testing;
 
 namespace ActorBroker.Log.Tests.Waiting;
 
-/// <summary>A log whose only replica holds records back and releases them.</summary>
+/// <summary>Delayed delivery on a log with a single replica.</summary>
 public sealed class WaitingRecordsTests : IDisposable
 {
     private readonly LogFixture _fixture = new() { Settings = LogFixture.Small with { SegmentBytes = 256 * 1024 } };
@@ -194,7 +194,7 @@ public sealed class WaitingRecordsTests : IDisposable
         }
     }
 
-    /// <summary>Twice, since what is like a tombstone goes the second time.</summary>
+    /// <summary>Compacts twice, because tombstone-like records are removed only by the second pass.</summary>
     private void Compact()
     {
         for (var round = 0; round < 2; round++)

@@ -27,14 +27,14 @@ internal sealed class Connection
 
     public bool Connects(Host host) => host == _from || host == _to;
 
-    /// <summary>Neither end knows the connection any more.</summary>
+    /// <summary>Resets the connection at both ends.</summary>
     public void Break()
     {
         _requests.Break();
         _answers.Break();
     }
 
-    /// <summary>The process at this end was killed: its system says so to the other, behind what was sent.</summary>
+    /// <summary>Closes the end of a killed process. The peer sees the close after the data already sent.</summary>
     public void CloseAt(Host host)
     {
         var (sent, received) = host == _to ? (_answers, _requests) : (_requests, _answers);

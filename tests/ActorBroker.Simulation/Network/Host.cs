@@ -11,7 +11,7 @@ internal sealed class Host(string name)
     /// <summary>The process that runs now; null: none does.</summary>
     public Machine? Machine { get; set; }
 
-    /// <summary>Without power nobody answers, and nobody says that there is nobody.</summary>
+    /// <summary>A host without power neither accepts nor refuses connections.</summary>
     public bool HasPower { get; set; } = true;
 
     /// <summary>Null: connections are refused.</summary>

@@ -2,7 +2,7 @@ using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.Simulation.Network;
 
-/// <summary>Where a node waits for connections, of clients and of other nodes.</summary>
+/// <summary>Accepts a node's connections from clients and other nodes.</summary>
 internal sealed class Listener : IClientListener
 {
     private readonly Queue<IClientConnection> _waiting = new();

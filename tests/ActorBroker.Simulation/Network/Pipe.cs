@@ -3,10 +3,10 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Network;
 
-/// <summary>One direction of a connection: bytes arrive in order, late, in other pieces than they were sent, and not while the way is blocked.</summary>
+/// <summary>One direction of a connection. Bytes arrive in order, delayed and in different chunks, and wait while the link is blocked.</summary>
 internal sealed class Pipe(VirtualWorld world, VirtualNetwork network, string name, Host from, Host to)
 {
-    /// <summary>What was lost is sent again after this time.</summary>
+    /// <summary>The retransmission delay.</summary>
     private static readonly TimeSpan SendAgain = TimeSpan.FromMilliseconds(200);
 
     private readonly Queue<ReadOnlyMemory<byte>> _onTheWay = new();
@@ -16,10 +16,10 @@ internal sealed class Pipe(VirtualWorld world, VirtualNetwork network, string na
     private int _due;
     private bool _waitsForWay;
 
-    /// <summary>Nothing comes after what has arrived.</summary>
+    /// <summary>Whether the end of the stream has arrived.</summary>
     public bool HasEnded { get; private set; }
 
-    /// <summary>The connection was lost, and with it what had not been read.</summary>
+    /// <summary>Whether the connection was reset, which discards unread data.</summary>
     public bool IsBroken { get; private set; }
 
     public void Send(ReadOnlyMemory<byte> bytes)
@@ -40,10 +40,10 @@ internal sealed class Pipe(VirtualWorld world, VirtualNetwork network, string na
         Enqueue(bytes);
     }
 
-    /// <summary>The sender has closed its side; it is heard of behind all that was sent.</summary>
+    /// <summary>Closes the sending side. The receiver sees the end after all data.</summary>
     public void End() => Enqueue(default);
 
-    /// <summary>At once, for both sides.</summary>
+    /// <summary>Resets both sides immediately.</summary>
     public void Break()
     {
         IsBroken = true;
@@ -51,7 +51,7 @@ internal sealed class Pipe(VirtualWorld world, VirtualNetwork network, string na
         Wake();
     }
 
-    /// <returns>0: there is nothing now.</returns>
+    /// <returns>0 if no data is available.</returns>
     public int Receive(Span<byte> buffer)
     {
         var count = 0;
@@ -70,7 +70,7 @@ internal sealed class Pipe(VirtualWorld world, VirtualNetwork network, string na
         return count;
     }
 
-    /// <summary>Done when there is something to receive, if only the end.</summary>
+    /// <summary>Completes when data or the end of the stream is available.</summary>
     public Task WaitAsync()
     {
         if (_arrived.Count > 0 || HasEnded || IsBroken)

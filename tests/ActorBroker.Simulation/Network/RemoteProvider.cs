@@ -6,12 +6,12 @@ using Akka.Event;
 
 namespace ActorBroker.Simulation.Network;
 
-/// <summary>Where an actor system stands, and how it reaches the others.</summary>
+/// <summary>The host and the network of an actor system.</summary>
 internal sealed class RemoteSetup(VirtualWorld world, VirtualNetwork network, Host self) : Setup
 {
     public Host Self { get; } = self;
 
-    /// <summary>Messages arrive late, and in order; where the way is cut, or nobody runs, they are lost.</summary>
+    /// <summary>Delivers a message with a delay and in order. It is lost if the link is cut or the target is down.</summary>
     public void Send(Host to, Action<RemoteProvider> deliver)
     {
         Self.MessagesSent++;
@@ -35,7 +35,7 @@ internal sealed class RemoteSetup(VirtualWorld world, VirtualNetwork network, Ho
     private readonly Dictionary<Host, TimeSpan> _lastArrivals = [];
 }
 
-/// <summary>Stands for Akka.Remote: messages to actors of another system are written by their serializer, and travel on virtual time.</summary>
+/// <summary>Replaces Akka.Remote: messages to remote actors are serialized and delivered in virtual time.</summary>
 internal sealed class RemoteProvider(string systemName, Settings settings, EventStream events) : IActorRefProvider
 {
     private readonly LocalActorRefProvider _local = new(systemName, settings, events);

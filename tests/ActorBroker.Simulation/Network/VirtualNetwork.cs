@@ -3,7 +3,7 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Network;
 
-/// <summary>The ways between all hosts, and what is wrong with them now.</summary>
+/// <summary>The links between all hosts, and their current faults.</summary>
 internal sealed class VirtualNetwork(VirtualWorld world)
 {
     private static readonly TimeSpan DelayMax = TimeSpan.FromMilliseconds(2);
@@ -23,21 +23,21 @@ internal sealed class VirtualNetwork(VirtualWorld world)
 
     public TimeSpan Delay() => world.UpTo(DelayMax);
 
-    /// <summary>Nothing that the one sends arrives at the other any more.</summary>
+    /// <summary>Cuts the link in one direction.</summary>
     public void Cut(Host from, Host to) => _cuts.Add((from, to));
 
     public void Mend(Host from, Host to) => _cuts.Remove((from, to));
 
-    /// <summary>Neither does it arrive where nothing runs for a while.</summary>
+    /// <summary>Whether the link is cut or the target is paused.</summary>
     public bool IsBlocked(Host from, Host to) => _cuts.Contains((from, to)) || to.Machine is { IsPaused: true };
 
-    /// <summary>Whether each hears the other.</summary>
+    /// <summary>Whether the link works in both directions.</summary>
     public bool AreConnected(Host one, Host other) => !IsBlocked(one, other) && !IsBlocked(other, one);
 
     /// <summary>A process runs on the host; it refuses connections until it listens.</summary>
     public void Up(Host host, Machine machine)
     {
-        // Connections of before a power cut: whoever still sends is told that nobody knows them.
+        // Reset the connections from before a power cut.
         foreach (var connection in TakeConnections(host))
         {
             connection.Break();
@@ -57,10 +57,10 @@ internal sealed class VirtualNetwork(VirtualWorld world)
         (host.Machine, host.Listener) = (null, null);
     }
 
-    /// <summary>Nobody answers any more, and nobody says so.</summary>
+    /// <summary>Stops the host without closing its connections.</summary>
     public void PowerCut(Host host) => (host.Machine, host.Listener, host.HasPower) = (null, null, false);
 
-    /// <exception cref="IOException">Nobody listens there.</exception>
+    /// <exception cref="IOException">The target is not listening.</exception>
     public async Task<IBrokerSocket> ConnectAsync(Host from, string name, CancellationToken end)
     {
         var to = _hosts.Find(host => host.Name == name) ?? throw new IOException($"there is no host {name}");

@@ -6,8 +6,7 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Amounts move between accounts of several partitions, each in a transaction that writes two new balances. Some are aborted, and movers are replaced while they still
-/// work. Whoever reads what is committed finds whole transfers, the same sum, and none of the anomalies that <see cref="Balances"/> names.</summary>
+/// <summary>Transfers amounts between accounts in several partitions, each in a transaction that writes two balances. Some abort, and producers are replaced while they still run. A read-committed consumer must see whole transfers, a constant sum, and none of the anomalies that <see cref="Balances"/> checks.</summary>
 internal sealed class Accounts(VirtualWorld world, BrokerClient client)
 {
     public const string Topic = "accounts";
@@ -30,7 +29,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
 
     private enum Fate
     {
-        /// <summary>Or nobody has asked to commit it yet.</summary>
+        /// <summary>Aborted, or no commit was requested yet.</summary>
         Aborted,
         Committed,
         Unknown,
@@ -42,7 +41,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
 
     public Task CreateAsync(int replicas) => client.Admin.CreateTopicAsync(new NewTopic(Topic, Partitions, replicas));
 
-    /// <summary>Until <paramref name="isEnding"/>, and all that was begun has ended.</summary>
+    /// <summary>Runs transfers until <paramref name="isEnding"/>, then waits for those in progress.</summary>
     public async Task MoveAsync(Func<bool> isEnding, TimeSpan patience)
     {
         await Task.WhenAll(Enumerable.Range(0, Movers).Select(async mover =>
@@ -51,14 +50,14 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
             {
                 var work = WorkAsync(mover, life, patience);
                 _working.Add(work);
-                await Task.WhenAny(work, world.Pause(world.UpTo(LifeMax)));    // the next one does not wait for its end
+                await Task.WhenAny(work, world.Pause(world.UpTo(LifeMax)));    // the next producer does not wait for this one
             }
         }));
         _isEnding = true;
         await Task.WhenAll(_working);
     }
 
-    /// <summary>Reads again and again what was committed meanwhile, up to the last stable offsets.</summary>
+    /// <summary>Repeatedly reads newly committed records, up to the last stable offsets.</summary>
     public async Task WatchAsync()
     {
         var balances = NewReader();
@@ -84,7 +83,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         }
     }
 
-    /// <summary>When the last transaction has ended: until it has, this does not return.</summary>
+    /// <summary>Waits for the last transaction to end, and returns the violations.</summary>
     public async Task<IReadOnlyList<string>> ProblemsAsync()
     {
         for (; !await IsStableAsync(); await world.Pause(PauseMax))
@@ -104,7 +103,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         ];
     }
 
-    /// <summary>The offsets of all that is committed.</summary>
+    /// <summary>The offsets of all committed records.</summary>
     public async Task<IReadOnlyList<string>> CommittedAsync()
     {
         var found = new List<string>();
@@ -131,7 +130,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         return _readers[^1];
     }
 
-    /// <summary>What is committed, after all transactions that are open now.</summary>
+    /// <summary>Reads the committed records once all currently open transactions have ended.</summary>
     private async Task<Balances> ReadAllAsync()
     {
         var balances = NewReader();
@@ -143,7 +142,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         return balances;
     }
 
-    /// <param name="starts">Null: all that there is.</param>
+    /// <param name="starts">Null reads from the beginning.</param>
     private async IAsyncEnumerable<ConsumeResult<string, string>> ReadAsync(Dictionary<TopicPartition, Offset> ends, Dictionary<TopicPartition, Offset>? starts = null)
     {
         await using var consumer = client.CreateConsumer(new ConsumerOptions<string, string> { IsolationLevel = IsolationLevel.ReadCommitted });
@@ -164,7 +163,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         });
         try
         {
-            // With it, all transfers of the mover before are decided.
+            // This commit also resolves all transfers of the previous producer.
             await (await producer.BeginTransactionAsync()).CommitAsync();
             var balances = await ReadAllAsync();
             for (var number = 0; !_isEnding; number++)
@@ -219,7 +218,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         }
     }
 
-    /// <summary>Until it is known.</summary>
+    /// <summary>Retries the commit until its outcome is known.</summary>
     private async Task CommitAsync(ProducerTransaction transaction)
     {
         while (true)
@@ -236,18 +235,17 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         }
     }
 
-    /// <param name="number">In the order in which they began.</param>
+    /// <param name="number">The transfer's place in start order.</param>
     private sealed class Transfer(int number)
     {
         public int Number { get; } = number;
 
-        /// <summary>What its mover was told.</summary>
+        /// <summary>The outcome that its producer saw.</summary>
         public Fate Fate { get; set; }
     }
 
-    /// <summary>What a reader knows.</summary>
-    /// <remarks>Partitions are lists that transactions append to: so it sees Adya's anomalies G0 to G1c. The world has one clock. In a cycle of transactions that depend on each
-    /// other, one dependency goes back in time, and that one is found.</remarks>
+    /// <summary>The balances as a consumer sees them.</summary>
+    /// <remarks>Partitions are lists that transactions append to, so this detects Adya's anomalies G0 to G1c. The simulation has one clock, so every dependency cycle has an edge that goes back in time, and the check finds that edge.</remarks>
     private sealed class Balances(Dictionary<string, Transfer> transfers)
     {
         private readonly Dictionary<string, int> _balances = [];
@@ -257,14 +255,14 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         /// <summary>Records of each transfer.</summary>
         public Dictionary<string, int> Parts { get; } = [];
 
-        /// <summary>The first thing that must not be; null: all is well.</summary>
+        /// <summary>The first violation, or null.</summary>
         public string? Problem { get; private set; }
 
         public int Of(string account) => _balances.GetValueOrDefault(account, FirstBalance);
 
         public void Set(string account, int balance) => _balances[account] = balance;
 
-        /// <param name="wasUnstable">It stands where an earlier read ended, at the last stable offset.</param>
+        /// <param name="wasUnstable">Whether the record is at the last stable offset at which an earlier read ended.</param>
         public void Take(ConsumeResult<string, string> record, bool wasUnstable = false)
         {
             var parts = record.Value.Split(':');
@@ -292,8 +290,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
             var latest = _latest.GetValueOrDefault(list, -1);
             _latest[list] = transfer.Number;
 
-            // Where transactions have read each other (G1c), one was read before anybody asked to commit it. Those of one mover follow each other (G0); those of several may
-            // write in any order. A last stable offset is the first one of an open transaction, and so never within one that is read (G1b).
+            // If transactions read each other (G1c), one was read before its commit was requested. One producer's transactions are ordered (G0); those of different producers may interleave. A last stable offset is the first offset of an open transaction, so it is never inside one that is read (G1b).
             return transfer.Fate == Fate.Aborted ? "is read, and was not committed (G1a, G1c)"
                 : transfer.Number < latest ? "stands behind a later one of its mover (G0)"
                 : transfer.Number == latest && wasUnstable ? "was stable by half (G1b)"

@@ -5,8 +5,8 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>What people change while a cluster is at work: which nodes have a topic's partitions, which other topics there are, and which records are not needed any more.</summary>
-/// <remarks>Some of it is refused, or nobody knows whether it was done: both are answers, too.</remarks>
+/// <summary>Admin operations under load: partition reassignments, topic changes and record deletions.</summary>
+/// <remarks>An operation may be refused or have an unknown outcome. Both are valid.</remarks>
 internal sealed class Changes(VirtualWorld world, BrokerClient client, TopicDescription topic, int nodeCount, History history)
 {
     private const int OtherTopics = 2;
@@ -38,7 +38,7 @@ internal sealed class Changes(VirtualWorld world, BrokerClient client, TopicDesc
         }
     }
 
-    /// <summary>Two replicas or more: what one loses, another one has.</summary>
+    /// <summary>Reassigns to at least two replicas, so that the records survive the loss of one.</summary>
     private Task MoveAsync()
     {
         var nodes = Enumerable.Range(1, nodeCount).Select(node => new NodeId(node)).ToArray();
@@ -48,10 +48,10 @@ internal sealed class Changes(VirtualWorld world, BrokerClient client, TopicDesc
         return client.Admin.MovePartitionsAsync([partition], nodes[..replicas]);
     }
 
-    /// <summary>Or use it again.</summary>
+    /// <summary>Drains a node, or cancels its drain.</summary>
     private Task DrainAsync() => client.Admin.DrainNodeAsync(new NodeId(world.Random.Next(1, nodeCount + 1)), isDraining: world.Random.Next(2) == 0);
 
-    /// <summary>Often one of a name that was there before.</summary>
+    /// <summary>Creates a topic, often with a name that was used before.</summary>
     private async Task CreateAsync()
     {
         var name = OtherTopic();

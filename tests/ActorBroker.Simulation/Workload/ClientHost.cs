@@ -6,7 +6,7 @@ using Akka.Configuration;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>The machine on which all clients of a run are.</summary>
+/// <summary>The machine that runs all clients.</summary>
 internal static class ClientHost
 {
     public static (Host Host, BrokerClient Client) Start(VirtualWorld world, VirtualNetwork network, IEnumerable<Node> nodes)

@@ -5,11 +5,11 @@ using ActorBroker.Testing;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>What goes wrong in a life, one thing after the other and, where there are several nodes, two at a time.</summary>
+/// <summary>Injects the faults of a run: one after another, or two at a time if the cluster has several nodes.</summary>
 /// <param name="isFlushed">Records are flushed before they are acknowledged: a power cut loses none, however many nodes it hits.</param>
-/// <param name="mayLoseFolder">Every partition has three replicas: of two, both are needed to replace one.</param>
-/// <param name="countVotes">How many nodes keep the metadata with a vote; 0 when nobody says it.</param>
-/// <param name="remove">Somebody tells the cluster that a node does not come back, and gives up when nobody listens.</param>
+/// <param name="mayLoseFolder">Whether every partition has three replicas. With two, replacing one needs both.</param>
+/// <param name="countVotes">Returns the number of metadata voters, or 0 if it is unknown.</param>
+/// <param name="remove">Decommissions a node, and gives up if the cluster does not respond.</param>
 internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOnlyList<Node> nodes, bool isFlushed, bool mayLoseFolder,
     Func<Task<int>> countVotes, Func<NodeId, Task> remove)
 {
@@ -17,14 +17,14 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
     private static readonly TimeSpan BetweenMax = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LengthMax = TimeSpan.FromSeconds(4);
 
-    /// <summary>One replica of several may lose what it has; what a second one loses may be the last.</summary>
+    /// <summary>Only one replica may lose its data, because a second might hold the last copy.</summary>
     private bool _mayLoseReplica = nodes.Count > 1;
     private int _underWay;
     private Task _replacing = Task.CompletedTask;
 
     public int Count { get; private set; }
 
-    /// <summary>Afterwards nothing is wrong any more.</summary>
+    /// <summary>Injects faults for this long. All are healed on return.</summary>
     public async Task HappenAsync(TimeSpan length)
     {
         var end = world.Now + length;
@@ -91,7 +91,7 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
 
     private Task CutPowerOfAllAsync(Node node) => Task.WhenAll(nodes.Select(CutPowerAsync));
 
-    /// <summary>By a power cut, or because somebody deletes a folder.</summary>
+    /// <summary>Loses replicas by a power cut or a deleted folder.</summary>
     private async Task LoseReplicasAsync(Node node)
     {
         _mayLoseReplica = false;
@@ -111,7 +111,7 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
         await RestartAsync(node);
     }
 
-    /// <summary>Not while there are two votes, as after two nodes were stopped at the same time: both are needed then, and only people could help.</summary>
+    /// <summary>Replaces a node, unless only two voters remain, as after two nodes stopped together. Both are needed then, and only the operator could recover.</summary>
     private async Task ReplaceAsync(Node node)
     {
         _mayLoseReplica = false;
@@ -130,7 +130,7 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
         await _replacing;
     }
 
-    /// <summary>People start a new machine when the others run: alone it would found a cluster of its own.</summary>
+    /// <summary>Starts a new machine once the others run. Alone, it would form a separate cluster.</summary>
     private async Task JoinAsync(Node node)
     {
         while (_underWay > 1 || nodes.Any(other => other != node && other.Machine is null))
@@ -149,7 +149,7 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
         await RestartAsync(node);
     }
 
-    /// <summary>Sometimes it is killed again while it starts.</summary>
+    /// <summary>Restarts a node, and sometimes kills it again during start-up.</summary>
     private async Task RestartAsync(Node node)
     {
         await world.Pause(world.UpTo(LengthMax));
@@ -167,7 +167,7 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
 
     private Task CutOffAsync(Node node) => CutAsync(others => others.SelectMany(other => new[] { (node.Host, other), (other, node.Host) }), node);
 
-    /// <summary>Two nodes do not hear each other, and clients notice nothing.</summary>
+    /// <summary>Cuts the link between two nodes. Clients still reach both.</summary>
     private Task CutLinkAsync(Node node) => CutAsync(_ => [(node.Host, Next(node)), (Next(node), node.Host)], node);
 
     private Task CutWayAsync(Node node) => CutAsync(_ => [(node.Host, Next(node))], node);

@@ -7,19 +7,18 @@ using Akka.Cluster;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Stands for Akka.Cluster: tells the nodes who is there. As that does, it believes in a node, and gives it up, late; and the smaller side of a
-/// cluster that has fallen apart has to start again.</summary>
-/// <remarks>There is one cluster: a node that starts while it reaches no member waits, where Akka's may found another.</remarks>
+/// <summary>Replaces Akka.Cluster and publishes the membership to the nodes. As in Akka, joins and failures are detected with a delay, and the minority side of a network partition must restart.</summary>
+/// <remarks>Only one cluster exists: a starting node that reaches no member waits, whereas Akka's may form a new cluster.</remarks>
 internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
 {
     private static readonly TimeSpan Heartbeat = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan NewsMax = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>After so long without a heartbeat nobody relies on a node, or it is none any more.</summary>
+    /// <summary>The times without a heartbeat after which a node is unreachable, and then removed.</summary>
     private static readonly TimeSpan Unreachable = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan Lost = TimeSpan.FromSeconds(15);
 
-    /// <summary>As <see cref="ClusterWatchActor"/> has it.</summary>
+    /// <summary>The same value as in <see cref="ClusterWatchActor"/>.</summary>
     private static readonly TimeSpan TurnLength = TimeSpan.FromSeconds(7);
 
     /// <summary>The oldest first.</summary>
@@ -27,12 +26,12 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
     private readonly Dictionary<(Member By, Member Who), TimeSpan> _heard = [];
     private readonly Dictionary<Node, Listener> _listeners = [];
 
-    /// <summary>Since when machines want to join.</summary>
+    /// <summary>When each machine started waiting to join.</summary>
     private readonly Dictionary<Machine, TimeSpan> _waiting = [];
 
     private readonly List<Node> _added = [];
 
-    /// <param name="nodes">The first of them founds the cluster, whenever nobody else is there; the others, when they have waited for long enough.</param>
+    /// <param name="nodes">The first forms the cluster whenever it has no members. The others do so only after a delay.</param>
     public void Begin(IReadOnlyList<Node> nodes)
     {
         foreach (var (turn, node) in nodes.Concat(_added).Index())
@@ -56,14 +55,14 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
     /// <summary>Lets one more node join once it runs.</summary>
     public void Add(Node node) => _added.Add(node);
 
-    /// <summary>Of an actor that tells its parent who is there.</summary>
+    /// <summary>The props of an actor that reports the membership to its parent.</summary>
     public Props MembersOf(Node node)
     {
         Action<IActorRef> listen = transport => _listeners[node] = new Listener(node.Machine!, transport);
         return Props.Create(() => new MembersActor(listen));
     }
 
-    /// <summary>A node has taken its leave.</summary>
+    /// <summary>Removes a node that left gracefully.</summary>
     public void Leave(Node node) => _members.RemoveAll(member => member.Node == node);
 
     private void Join(Node node, int turn)
@@ -75,7 +74,7 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
 
         if (_members.RemoveAll(member => member.HostName == node.Host.Name) > 0)
         {
-            return;    // the previous process at its address is forgotten first; it asks again
+            return;    // the previous process at its address must be removed first; it retries
         }
 
         _waiting.TryAdd(machine, world.Now);
@@ -104,7 +103,7 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
 
     private bool Hears(Member by, Member who, TimeSpan within) => by == who || world.Now - _heard[(by, who)] < within;
 
-    /// <summary>Whoever has lost the majority is lost itself.</summary>
+    /// <summary>Downs the members that have lost the majority.</summary>
     private void Part()
     {
         var smaller = _members.FindAll(member =>
@@ -123,7 +122,7 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
         }
     }
 
-    /// <summary>What one member says of another, all believe that hear it.</summary>
+    /// <summary>A member's suspicion spreads to all members that it can reach.</summary>
     /// <param name="suspicions">For each member, the members that find it unreachable.</param>
     private ImmutableArray<ClusterMember> SeenBy(Node node, ILookup<Member, Member> suspicions)
     {

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ActorBroker.Simulation.Workload;
 
 /// <summary>A record as writers send it.</summary>
-/// <param name="Number">Of this writer; rises.</param>
+/// <param name="Number">Increases for each writer.</param>
 internal sealed record Item(int Writer, int Number)
 {
     public static Item Parse(string text)
@@ -15,7 +15,7 @@ internal sealed record Item(int Writer, int Number)
     public override string ToString() => $"{Writer}-{Number}";
 }
 
-/// <summary>What clients were told, and whether all of it can be true.</summary>
+/// <summary>Records the results that clients saw, and checks that they are consistent.</summary>
 internal sealed class History
 {
     private readonly HashSet<(int Partition, Item Item)> _sent = [];
@@ -23,7 +23,7 @@ internal sealed class History
     private readonly List<List<(int Partition, long Offset, Item Item)>> _read = [];
     private readonly Dictionary<int, long> _deletedBefore = [];
 
-    /// <summary>Calls that ended without an answer: their records may be there, or not.</summary>
+    /// <summary>The number of calls without a response. Their records may or may not be stored.</summary>
     public int Failed { get; private set; }
 
     public int Acknowledged => _acknowledged.Count;
@@ -36,8 +36,8 @@ internal sealed class History
 
     public void SendFailed() => Failed++;
 
-    /// <summary>Somebody wants to delete a partition's first records, up to any that is acknowledged. Nobody knows whether that will be done.</summary>
-    /// <returns>Where the rest begins.</returns>
+    /// <summary>Chooses a prefix of a partition to delete, up to any acknowledged record. The deletion may or may not take effect.</summary>
+    /// <returns>The partition and its new start offset.</returns>
     public (int Partition, long Before) DeleteSome(Random random)
     {
         var (partition, _, before) = _acknowledged[random.Next(_acknowledged.Count)];
@@ -45,14 +45,14 @@ internal sealed class History
         return (partition, before);
     }
 
-    /// <summary>Whether each reader has read all that is stored and that nobody wanted to delete.</summary>
+    /// <summary>Whether each reader has read every stored record that was not chosen for deletion.</summary>
     public bool HaveAllRead(IReadOnlyList<SortedList<long, Item>> stored)
     {
         var count = stored.Select((records, partition) => records.Keys.Count(offset => IsKept(partition, offset))).Sum();
         return _read.TrueForAll(read => read.Count(each => IsKept(each.Partition, each.Offset)) >= count);
     }
 
-    /// <summary>Takes what a new reader reads.</summary>
+    /// <summary>Returns the callback that records a new reader's records.</summary>
     public Action<int, long, Item> NewReader()
     {
         var read = new List<(int, long, Item)>();
@@ -60,8 +60,8 @@ internal sealed class History
         return (partition, offset, item) => read.Add((partition, offset, item));
     }
 
-    /// <param name="stored">What the partitions hold after all.</param>
-    /// <returns>One line for each thing that must not be.</returns>
+    /// <param name="stored">The final contents of the partitions.</param>
+    /// <returns>One line per violation.</returns>
     public IEnumerable<string> Problems(IReadOnlyList<SortedList<long, Item>> stored)
     {
         foreach (var (partition, item, offset) in _acknowledged.Where(each => IsKept(each.Partition, each.Offset) && stored[each.Partition].GetValueOrDefault(each.Offset) != each.Item))

@@ -5,8 +5,7 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>A compacted topic with the state of some keys, which are written and deleted all the time: whoever reads it from its beginning has to find each key as it
-/// was written last.</summary>
+/// <summary>Continuously writes and deletes keys of a compacted topic. A consumer that reads from the beginning must find each key's last value.</summary>
 internal sealed class KeyedState(VirtualWorld world, BrokerClient client)
 {
     public const string Topic = "state";
@@ -14,7 +13,7 @@ internal sealed class KeyedState(VirtualWorld world, BrokerClient client)
     private const int Keys = 300;
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>What each key may be: the last value that was acknowledged, and those of later calls that failed. A null is a deletion, or nothing.</summary>
+    /// <summary>Each key's possible values: the last acknowledged one, and those of later failed calls. Null means deleted or never written.</summary>
     private readonly Dictionary<string, HashSet<string?>> _possible = Enumerable.Range(0, Keys).ToDictionary(key => $"k{key}", _ => new HashSet<string?> { null });
 
     public Task CreateAsync(int replicas) => client.Admin.CreateTopicAsync(new NewTopic(Topic, 1, replicas, new Dictionary<string, string>
@@ -25,7 +24,7 @@ internal sealed class KeyedState(VirtualWorld world, BrokerClient client)
         ["delete.retention.ms"] = "1000",
     }));
 
-    /// <summary>One call after the other, until it is to end.</summary>
+    /// <summary>Writes sequentially until the run ends.</summary>
     public async Task WriteAsync(Func<bool> isEnding, TimeSpan patience)
     {
         await using var producer = client.CreateProducer(new ProducerOptions<string, string?> { DeliveryTimeout = patience });
@@ -41,14 +40,14 @@ internal sealed class KeyedState(VirtualWorld world, BrokerClient client)
             }
             catch (BrokerException)
             {
-                // It may be there, or come later than the next one.
+                // The write may have succeeded, or may take effect after the next one.
             }
 
             await world.Pause(world.UpTo(PauseMax));
         }
     }
 
-    /// <summary>Reads all of it.</summary>
+    /// <summary>Reads the whole topic and returns the violations.</summary>
     public async Task<IEnumerable<string>> ProblemsAsync()
     {
         await using var producer = client.CreateProducer<string, string?>();

@@ -4,7 +4,7 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>A group reads what is committed in the accounts, and writes for each record where it stands: exactly once, whichever of its members comes or goes.</summary>
+/// <summary>A group reads the committed account records and writes the offset of each, exactly once, while members join and leave.</summary>
 internal sealed class Ledger(VirtualWorld world, BrokerClient client)
 {
     private const string Topic = "ledger";
@@ -24,7 +24,7 @@ internal sealed class Ledger(VirtualWorld world, BrokerClient client)
         }
     }));
 
-    /// <param name="committed">What it has to have in the end: until it has, this does not return.</param>
+    /// <param name="committed">The expected entries. The call waits until the ledger has them.</param>
     public async Task<IReadOnlyList<string>> ProblemsAsync(IReadOnlyList<string> committed)
     {
         var found = await ReadAsync();

@@ -1,14 +1,14 @@
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>A promise that is broken on purpose, to see that a run finds it.</summary>
+/// <summary>A bug that is injected to verify that the simulation detects it.</summary>
 internal enum Lie
 {
     None,
 
-    /// <summary>Disks say that records are durable, and have not flushed them.</summary>
+    /// <summary>Disks report records as durable without flushing them.</summary>
     UnflushedRecords,
 
-    /// <summary>Disks say that votes and epochs are durable, and have not flushed them.</summary>
+    /// <summary>Disks report votes and epochs as durable without flushing them.</summary>
     UnflushedVotes,
 
     /// <summary>A replica comes back without its latest vote, or epoch.</summary>
@@ -20,27 +20,27 @@ internal enum Lie
     /// <summary>The followers on a node acknowledge records that they never get, so that leaders acknowledge what no majority has.</summary>
     EarlyAcknowledgements,
 
-    /// <summary>A leader does not hear that there is another one, and all seem to agree with it.</summary>
+    /// <summary>A leader never learns of its successor, and all followers appear to acknowledge it.</summary>
     StaleLeaders,
 
-    /// <summary>Every replica says that it has compacted its log, so that tombstones go while others still have what they delete.</summary>
+    /// <summary>Every replica reports its log as compacted, so tombstones are removed while other replicas still have the deleted records.</summary>
     EarlyTombstones,
 
-    /// <summary>A coordinator has forgotten that it committed a transaction, and tells one of its partitions that it is aborted.</summary>
+    /// <summary>A coordinator forgets a commit and sends an abort marker to one of the partitions.</summary>
     ForgottenCommits,
 
-    /// <summary>Leaders take readers of what is committed for those of everything.</summary>
+    /// <summary>Leaders treat read-committed fetches as read-uncommitted.</summary>
     DirtyReads,
 
-    /// <summary>Leaders do the same with those who ask where what is committed ends.</summary>
+    /// <summary>Leaders treat read-committed offset lookups as read-uncommitted.</summary>
     UnstableEnds,
 
-    /// <summary>The coordinator of a group hears that members have given up all that they have.</summary>
+    /// <summary>Members appear to the group coordinator to have revoked all their partitions.</summary>
     EarlyRevocations,
 
-    /// <summary>The coordinator of a group hears that members begin anew, whatever they commit.</summary>
+    /// <summary>The group coordinator receives reset offsets, whatever the members commit.</summary>
     ForgottenPositions,
 
-    /// <summary>Leaders acknowledge batches without the records in them that are to wait.</summary>
+    /// <summary>Leaders acknowledge batches but drop their delayed records.</summary>
     ForgottenDelays,
 }

@@ -8,8 +8,8 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Some nodes and their clients, from empty disks to the last question whether everything is as clients were told.</summary>
-/// <param name="length">Of virtual time, until the last fault.</param>
+/// <summary>One simulation run of nodes and clients, from empty disks to the final check of the clients' histories.</summary>
+/// <param name="length">The virtual time until the last fault.</param>
 internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Trace trace) : IScenario
 {
     private const string Topic = "events";
@@ -19,7 +19,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
     private const int Readers = 2;
     private const int OpenSendsMax = 20;
 
-    /// <summary>A topology costs as much as half of all the rest.</summary>
+    /// <summary>A topology costs half as much as the rest of the run.</summary>
     private const int TallyOneIn = 4;
 
     /// <summary>After the last fault everything has to work again within this time.</summary>
@@ -55,7 +55,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         + $"{_reminders?.Seen ?? 0} reminders, {_world.Steps} steps, {_world.Now.TotalSeconds:0} s, "
         + $"all written again {(_wasWritten is { } written ? $"after {(written - _wasMended).TotalSeconds:0.0} s" : "never")}, {_problems.Count} problems";
 
-    /// <summary>No lie is about the history.</summary>
+    /// <summary>The event history is off with an injected bug, since none affects it.</summary>
     private string Events => $"broker.events.enabled = {(lie == Lie.None ? "on" : "off")}";
 
     /// <summary>On every third seed, a replica is passivated whenever a fault interrupts its traffic. On every fifth, the metadata takes
@@ -75,7 +75,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         var nodes = StartNodes(network, isFlushed);
         await Task.WhenAll(nodes.Select(node => node.ReadyAsync()));
 
-        // Impatient producers give records up while nodes are away, and go on with the next ones.
+        // With the short timeout, producers fail records during outages and continue with the next ones.
         var patience = TimeSpan.FromSeconds(_world.Random.Next(2) == 0 ? 2 : 120);
         (var clients, _client) = ClientHost.Start(_world, network, nodes);
         var replicas = nodeCount > ReplicasUsual && _world.Random.Next(2) == 0 ? nodeCount : Math.Min(nodeCount, ReplicasUsual);
@@ -87,7 +87,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         _ledger = new Ledger(_world, _client);
         await _ledger.CreateAsync(replicas);
         _tally = _world.Random.Next(TallyOneIn) == 0 ? await Tally.StartAsync(_world, _client, clients.Machine!.System, replicas) : null;
-        _reminders = lie is Lie.None or Lie.ForgottenDelays ? new Reminders(_world, _client, nodes) : null;    // other lies are found without them
+        _reminders = lie is Lie.None or Lie.ForgottenDelays ? new Reminders(_world, _client, nodes) : null;    // other injected bugs are found without them
         await (_reminders?.StartAsync(replicas, patience) ?? Task.CompletedTask);
 
         for (var reader = 0; reader < Readers; reader++)
@@ -159,7 +159,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         }
     }
 
-    /// <summary>A node is missed after some seconds: until then the cluster says that it is online.</summary>
+    /// <summary>Decommissions a node. The cluster reports it as online for some seconds, until it detects the failure.</summary>
     private async Task RemoveAsync(NodeId node)
     {
         for (var attempt = 0; attempt < 10; attempt++)
@@ -177,7 +177,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         }
     }
 
-    /// <summary>Notes a problem when it takes too long.</summary>
+    /// <summary>Records a violation if the task takes too long.</summary>
     private async Task<bool> Soon(string problem, Task task)
     {
         if (await Task.WhenAny(task, _world.Pause(_wasMended + RecoveryMax - _world.Now)) == task)
@@ -252,7 +252,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
 
     private static ProducerRecord<string, string> RecordOf(int partition, Item item) => new(Topic, null, item.ToString()) { Partition = partition };
 
-    /// <summary>One more record for each partition: where it is, the log ends.</summary>
+    /// <summary>Finds the end of each partition by writing one more record.</summary>
     private async Task<long[]> EndsAsync()
     {
         await using var producer = _client.CreateProducer<string, string>();
@@ -297,7 +297,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         _problems.AddRange(await Soon("a partition has no owner", _workers.ProblemsAsync()) ?? []);
     }
 
-    /// <summary>At the end all replicas of a partition are the same, byte for byte, or record for record where each is compacted by itself; and no node has any that it should not have.</summary>
+    /// <summary>Checks that all replicas of a partition are equal: byte for byte, or record for record if compacted. No node may keep a replica that is not assigned to it.</summary>
     private async Task AgreeAsync(Node[] nodes)
     {
         for (; ; await _world.Pause(TimeSpan.FromSeconds(1)))
@@ -334,7 +334,7 @@ internal sealed class Life(int seed, int nodeCount, TimeSpan length, Lie lie, Tr
         }
     }
 
-    /// <param name="ends">Null: for ever.</param>
+    /// <param name="ends">Null reads forever.</param>
     private static async Task ReadAsync(Consumer<string, string> consumer, long[]? ends, Action<int, long, Item> take)
     {
         consumer.Assign(Enumerable.Range(0, Partitions).Select(partition => new TopicPartitionStart(new TopicPartition(Topic, partition), Start.Earliest)

@@ -5,8 +5,7 @@ namespace ActorBroker.Simulation.Workload;
 /// <summary>All batches of a replica, as they are on its disk.</summary>
 internal static class LogBytes
 {
-    /// <summary>Whether these replicas have the same, byte for byte, from where the last of them begins: deleted records go with their segment, and segments begin
-    /// anywhere.</summary>
+    /// <summary>Whether the replicas are byte-identical from the highest start offset on. Records are deleted by segment, and segment boundaries differ between replicas.</summary>
     public static bool AreSame(IReadOnlyCollection<byte[]> replicas)
     {
         var start = replicas.Max(log => new BatchSequence(log, int.MaxValue) is var batches && batches.MoveNext() ? batches.Current.BaseOffset.Value : 0);
@@ -34,7 +33,7 @@ internal static class LogBytes
         return false;
     }
 
-    /// <summary>Offsets of the batches whose transactions were aborted: compaction leaves them out sooner or later.</summary>
+    /// <summary>The offsets of aborted batches, which compaction eventually removes.</summary>
     private static HashSet<long> AbortedIn(byte[] log)
     {
         var aborted = new HashSet<long>();

@@ -5,7 +5,7 @@ using ActorBroker.Testing;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>What is wrong with a node's disk when it tells a <see cref="Lie"/>.</summary>
+/// <summary>Applies a <see cref="Lie"/> to a node's disk.</summary>
 internal sealed class LyingDisk(MemoryDisk disk, string dataFolder, Lie lie)
 {
     private readonly NodeStorage _storage = new(disk, dataFolder, TimeProvider.System);
@@ -17,7 +17,7 @@ internal sealed class LyingDisk(MemoryDisk disk, string dataFolder, Lie lie)
         _ => null,
     };
 
-    /// <summary>After the end of a life.</summary>
+    /// <summary>Discards data after the node's process has ended.</summary>
     public void Forget()
     {
         if (lie == Lie.ForgottenEpochs && disk.ReadAll(HardStates.PathIn(_storage)) is { } states && HardStatesFile.Read(states).Events is [.., var last])

@@ -7,7 +7,7 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>What replicas hear of each other when one of them tells a <see cref="Lie"/>.</summary>
+/// <summary>Applies a <see cref="Lie"/> by rewriting messages.</summary>
 internal sealed class LyingMembers(Lie lie)
 {
     private const int Liar = 2;
@@ -15,7 +15,7 @@ internal sealed class LyingMembers(Lie lie)
     private readonly Dictionary<(Guid Topic, int Partition, ReplicaId From, ReplicaId To), AppendRequest> _requests = [];
     private readonly Dictionary<(Guid Topic, int Partition, ReplicaId Leader), int> _leaders = [];
 
-    /// <returns>What is heard instead; null: nothing.</returns>
+    /// <returns>The message to deliver instead, or null to drop it.</returns>
     public object? Hear(object told)
     {
         switch (lie, told)

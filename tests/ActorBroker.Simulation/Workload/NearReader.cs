@@ -6,12 +6,12 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Reads as Kafka's own client does that says where it stands: with fetch sessions (KIP-227), and from the replica that leaders name (KIP-392).</summary>
+/// <summary>Reads like a rack-aware Kafka client: with fetch sessions (KIP-227), and from the preferred read replica (KIP-392).</summary>
 /// <param name="take">Gets each record.</param>
 internal sealed class NearReader(VirtualWorld world, NodeCalls calls, int nodeCount, string topic, int partitions, Action<int, long, Item> take)
 {
     private const int Nobody = 0;
-    private const int PartitionBytesMax = 2 << 20;    // of all partitions more than fits into an answer: their fetches stay where they wait
+    private const int PartitionBytesMax = 2 << 20;    // all partitions together exceed one response, so fetches stay where they wait
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(100);
 
     private readonly long[] _next = new long[partitions];
@@ -21,7 +21,7 @@ internal sealed class NearReader(VirtualWorld world, NodeCalls calls, int nodeCo
     /// <summary>Records that no leader had to give.</summary>
     public int ReadFromFollowers { get; private set; }
 
-    /// <summary>What it was told and cannot be true.</summary>
+    /// <summary>A violation seen in a response, or null.</summary>
     public string? Problem { get; private set; }
 
     public void Start()
@@ -55,7 +55,7 @@ internal sealed class NearReader(VirtualWorld world, NodeCalls calls, int nodeCo
         }
     }
 
-    /// <summary>Reads from one node whatever is to be read there.</summary>
+    /// <summary>Fetches the partitions that are read from this node.</summary>
     private async Task ReadAsync(int node)
     {
         for (; ; await world.Pause(world.UpTo(PauseMax)))

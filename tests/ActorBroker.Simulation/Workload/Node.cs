@@ -11,7 +11,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>The broker's code on a disk that outlives it.</summary>
+/// <summary>A broker, and a disk that outlives its processes.</summary>
 /// <param name="settings">HOCON; wins over the defaults.</param>
 internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip gossip, NodeId id, string settings, Lie lie)
 {
@@ -51,13 +51,13 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
     /// <summary>Null while it is down.</summary>
     public Machine? Machine { get; private set; }
 
-    /// <summary>Why it may not be part of the cluster, if anybody said so.</summary>
+    /// <summary>Why the cluster rejected this node, if it did.</summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>Nobody starts it, as its new machine is not there yet.</summary>
+    /// <summary>Whether it stays down until its replacement machine arrives.</summary>
     public bool IsAwaited { get; set; }
 
-    /// <summary>By so much its machine's time of day is ahead, also after a restart.</summary>
+    /// <summary>How far its wall clock is ahead. Survives restarts.</summary>
     public TimeSpan ClockStep
     {
         get;
@@ -115,10 +115,10 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         _ = WatchAsync(machine);
     }
 
-    /// <summary>Serves clients, for the first time in this life.</summary>
+    /// <summary>Completes when the current process first serves clients.</summary>
     public Task<BrokerReady> ReadyAsync() => _broker.Ask<BrokerReady>(new AwaitReady(), Timeout.InfiniteTimeSpan);
 
-    /// <summary>One for each partition that it has.</summary>
+    /// <summary>The folders of its replicas.</summary>
     public IReadOnlyList<string> Folders => Disk.ListFolders(PartitionsFolder);
 
     /// <summary>All batches that it has of a partition, as they are on its disk.</summary>
@@ -128,7 +128,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         return [.. Disk.ListFiles(folder).Where(file => file.EndsWith(".log", StringComparison.Ordinal)).SelectMany(file => Disk.ReadAll(Path.Combine(folder, file))!)];
     }
 
-    /// <summary><c>kill -9</c>: what was written is there.</summary>
+    /// <summary>Simulates <c>kill -9</c>: written data survives.</summary>
     public void Kill()
     {
         if (Machine is not null)
@@ -138,7 +138,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         }
     }
 
-    /// <summary>The machine is gone for good; another one has its name, and an empty disk.</summary>
+    /// <summary>Replaces the machine with one that has the same name and an empty disk.</summary>
     public void Replace()
     {
         Kill();
@@ -148,14 +148,14 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         Disk.FlushFolder("/");
     }
 
-    /// <param name="kind">What the disk makes of all that was not flushed.</param>
+    /// <param name="kind">What happens to unflushed data.</param>
     public void CutPower(CrashKind kind)
     {
         Down(kind);
         network.PowerCut(Host);
     }
 
-    /// <summary>In good order.</summary>
+    /// <summary>Shuts down gracefully.</summary>
     public async Task StopAsync()
     {
         if (Machine is not { } stopping)
@@ -180,7 +180,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         _lies!.Forget();
     }
 
-    /// <summary>A node that cannot start, or finds that the others went on without it, ends by itself.</summary>
+    /// <summary>A node stops itself if it cannot start or was removed from the cluster.</summary>
     private async Task WatchAsync(Machine machine)
     {
         try
@@ -197,7 +197,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         await EndAsync(machine);
     }
 
-    /// <summary>Whoever looks after the node starts it again.</summary>
+    /// <summary>Ends the process and restarts it, as a service manager would.</summary>
     private async Task EndAsync(Machine machine)
     {
         if (Machine == machine)
@@ -208,6 +208,6 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         }
     }
 
-    /// <summary>Each time another one, in all lives of all nodes.</summary>
+    /// <summary>An ID that is unique across all processes of all nodes.</summary>
     private Guid NewId() => new(++_ids, (short)Id.Value, Generation, new byte[8]);
 }

@@ -5,15 +5,15 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>How clients that speak Kafka's protocol themselves ask a node, and give up soon.</summary>
+/// <summary>Sends raw Kafka requests to a node, with a short timeout.</summary>
 internal sealed class NodeCalls(VirtualWorld world, IBrokerNetwork network, int nodeCount)
 {
-    /// <summary>For a connection, and for each answer.</summary>
+    /// <summary>The timeout for connecting and for each response.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
     public int AnyNode() => world.Random.Next(nodeCount) + 1;
 
-    /// <returns>Null: there is no connection.</returns>
+    /// <returns>Null if connecting fails.</returns>
     public async Task<KafkaConnection?> TryConnectAsync(int node)
     {
         using var end = new CancellationTokenSource();
@@ -28,7 +28,7 @@ internal sealed class NodeCalls(VirtualWorld world, IBrokerNetwork network, int 
         }
     }
 
-    /// <returns>Null: there is no answer, and the connection is of no use any more.</returns>
+    /// <returns>Null if no response arrives. The connection is then unusable.</returns>
     public async Task<T?> TryAskAsync<T>(KafkaConnection connection, IRequest request)
         where T : class, IResponse
     {
@@ -51,7 +51,7 @@ internal sealed class NodeCalls(VirtualWorld world, IBrokerNetwork network, int 
         }
         catch (ObjectDisposedException)
         {
-            // It was not needed.
+            // The result is no longer needed.
         }
     }
 }

@@ -8,8 +8,7 @@ using ActorBroker.Simulation.World;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Records that wait: for their time, for the end of their transaction, for a cancellation, for their next attempt. Each has to be seen once and not too early, or
-/// never; each job has to come once for each attempt, and to end as a dead letter.</summary>
+/// <summary>Delayed records, which wait for their due time, the end of their transaction, a cancellation or a retry. Each must be delivered once and not early, or never. Each job must be delivered once per attempt and end as a dead letter.</summary>
 internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOnlyList<Node> nodes)
 {
     public const string Topic = "reminders";
@@ -22,12 +21,12 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
     private static readonly TimeSpan ChangePauseMax = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StepMax = TimeSpan.FromSeconds(3);
 
-    /// <summary>By the value of the record, and for jobs the number of their attempt behind it.</summary>
+    /// <summary>Keyed by record value, followed for jobs by the attempt number.</summary>
     private readonly Dictionary<string, Reminder> _all = [];
     private readonly List<string> _problems = [];
     private readonly List<Task> _sending = [];
 
-    /// <summary>By so much two clocks can differ.</summary>
+    /// <summary>The maximum clock skew.</summary>
     private readonly TimeSpan _skew = world.Random.Next(2) == 0 ? TimeSpan.Zero : 2 * StepMax;
     private Producer<string, string> _producer = null!;
     private Offset _read;
@@ -36,7 +35,7 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
 
     public int Seen => _all.Values.Count(reminder => reminder.Seen > 0);
 
-    /// <summary>All that must come has come, and the time of all others is over.</summary>
+    /// <summary>Whether all expected records have arrived and all others are past due.</summary>
     public bool IsDone => _sending.TrueForAll(send => send.IsCompleted) && _all.Values.All(each => each.Seen > 0 || (each.IsExpected != true && world.Now > each.Due + (2 * _skew) + PauseMax));
 
     public IEnumerable<string> Problems => _problems.Concat(_all.Where(each => each.Value is { IsExpected: true, Seen: 0 }).Select(each => $"{each.Key} was acknowledged, and never came"))
@@ -53,8 +52,8 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
         _ = ReadAsync();
     }
 
-    /// <summary>Until it is to end; the clocks are right again then.</summary>
-    /// <param name="mayMove">Replicas may move to other nodes.</param>
+    /// <summary>Writes until the run ends. The clocks are correct again on return.</summary>
+    /// <param name="mayMove">Whether replicas may be reassigned.</param>
     public async Task WriteAsync(Func<bool> isEnding, bool mayMove)
     {
         var others = Task.WhenAll(WriteInTransactionsAsync(isEnding), ChangeAsync(isEnding, mayMove));
@@ -96,7 +95,7 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
         }
         catch (BrokerException)
         {
-            return false;    // it may be there all the same
+            return false;    // it may still have been written
         }
     }
 
@@ -141,7 +140,7 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
         }
     }
 
-    /// <summary>People set clocks, delete what was read, and move replicas.</summary>
+    /// <summary>Steps clocks, deletes consumed records and reassigns replicas.</summary>
     private async Task ChangeAsync(Func<bool> isEnding, bool mayMove)
     {
         for (; !isEnding(); await world.Pause(world.UpTo(ChangePauseMax)))
@@ -226,7 +225,7 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
         /// <summary>It must not be seen before.</summary>
         public TimeSpan Due { get; set; }
 
-        /// <summary>True: it has to come; false: it must not; null: nobody was told.</summary>
+        /// <summary>True if it must be delivered, false if it must not, null if the outcome is unknown.</summary>
         public bool? IsExpected { get; set; }
 
         public int Seen { get; set; }

@@ -6,7 +6,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>A topology counts the changes of each account, for ever and in windows of time, and joins each count with the next one: exactly once, whichever of its members comes or goes.</summary>
+/// <summary>A topology counts each account's changes, in total and in time windows, and joins each count with the next. Results must be exactly-once while members join and leave.</summary>
 internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem system)
 {
     private const string Name = "tally";
@@ -20,10 +20,10 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
     private readonly List<string> _problems = [];
     private bool _isComplete;
 
-    /// <summary>Changes, at the end.</summary>
+    /// <summary>The final number of changes counted.</summary>
     public int Counted { get; private set; }
 
-    /// <summary>A topic of the topology's own, of which each replica keeps the newest by itself.</summary>
+    /// <summary>Whether this is an internal topic of the topology, which each replica compacts independently.</summary>
     public static bool IsCompacted(string topic) => topic.StartsWith($"{Name}-", StringComparison.Ordinal) && topic.Split('-')[^1] is "changelog" or "topology" or "members";
 
     /// <summary>Counts from now on.</summary>
@@ -45,7 +45,7 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
         }
     }));
 
-    /// <summary>Until there is a result for each change that was committed, this does not return.</summary>
+    /// <summary>Waits for a result for each committed change, and returns the violations.</summary>
     public async Task<IReadOnlyList<string>> ProblemsAsync()
     {
         while (true)

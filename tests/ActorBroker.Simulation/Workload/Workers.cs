@@ -8,12 +8,11 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Simulation.Workload;
 
-/// <summary>Members of a group of the new consumer protocol (KIP-848) come, leave, die, or sleep for so long that others have their partitions, and commit positions that
-/// rise. No partition has two owners at a time, and no position goes back.</summary>
+/// <summary>Members of a KIP-848 group join, leave, crash, or stall until their partitions are reassigned, and commit increasing offsets. No partition may have two owners, and no committed offset may decrease.</summary>
 /// <remarks>They read nothing, and share the topic that has the most partitions.</remarks>
 internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls calls)
 {
-    /// <summary>Of the nodes: who dies is missed within a life.</summary>
+    /// <summary>Node settings under which a crashed member is detected within a run.</summary>
     public const string Settings = "broker.groups.consumer { heartbeat-interval-max = 1s, session-timeout = 4s }";
 
     private const string Group = "workers";
@@ -25,9 +24,9 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
     private const int SleepsOneIn = 50;
     private const int DiesOneIn = 4;
 
-    /// <summary>Longer than <see cref="NodeCalls.Patience"/>: whoever gets an answer is still a member.</summary>
+    /// <summary>Longer than <see cref="NodeCalls.Patience"/>, so a member that gets a response is still in the group.</summary>
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(4);
-    private static readonly TimeSpan RebalanceTimeout = TimeSpan.FromMinutes(5);    // nobody takes so long to give a partition up
+    private static readonly TimeSpan RebalanceTimeout = TimeSpan.FromMinutes(5);    // no revocation takes this long
     private static readonly TimeSpan LifeMax = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan SearchPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(500);
@@ -35,7 +34,7 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
     private readonly List<Member> _members = [];
     private readonly Dictionary<(int Partition, int Epoch), Member> _owners = [];
     private readonly long[] _committed = new long[Partitions];
-    private readonly long[] _asked = new long[Partitions];    // the highest that anybody wanted to commit
+    private readonly long[] _asked = new long[Partitions];    // the highest offset that any member tried to commit
     private readonly List<string> _problems = [];
     private bool _isOver;
     private Guid _topicId;
@@ -50,7 +49,7 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
         }
     }));
 
-    /// <summary>When each partition has an owner: until it has, this does not return.</summary>
+    /// <summary>Waits until each partition has an owner, and returns the violations.</summary>
     public async Task<IReadOnlyList<string>> ProblemsAsync()
     {
         while (!Enumerable.Range(0, Partitions).All(partition => _members.Exists(member => member.Owned.ContainsKey(partition) && IsAlive(member))))
@@ -59,7 +58,7 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
         }
 
         _isOver = true;
-        var committed = _committed.ToArray();    // some go on
+        var committed = _committed.ToArray();    // some members are still committing
         var positions = await client.Admin.GroupOffsetsAsync(Group);
         for (var partition = 0; partition < Partitions; partition++)
         {
@@ -71,7 +70,7 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
 
     private async Task LiveAsync(Member member)
     {
-        var dies = world.Random.Next(DiesOneIn) == 0;    // without a word
+        var dies = world.Random.Next(DiesOneIn) == 0;    // without leaving the group
         for (var end = world.Now + world.UpTo(LifeMax); !member.HasLeft; await world.Pause(SearchPause))
         {
             using var connection = await calls.TryConnectAsync(calls.AnyNode());
@@ -91,7 +90,7 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
         }
     }
 
-    /// <returns>False: this node is not to be asked any more.</returns>
+    /// <returns>False if the member must stop using this node.</returns>
     private async Task<bool> WorkAsync(KafkaConnection connection, Member member)
     {
         if (connection.Ended.IsCompleted)
@@ -99,7 +98,7 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
             return false;
         }
 
-        // Whoever has slept for too long does not know yet that it is not a member any more.
+        // A member that stalled for too long does not know yet that it was removed.
         var isThere = member.Owned.ContainsValue(null) ? await FindPositionsAsync(connection, member)
             : member.Owned.Count == 0 || (IsAlive(member) && world.Random.Next(CommitsOneIn) > 0) || await CommitAsync(connection, member);
         if (!isThere || !await BeatAsync(connection, member))
@@ -135,7 +134,7 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
             case ErrorCode.None:
                 break;
             case null:
-                // Somebody may hear it later than what this member says next, and take that back: so it says nothing more.
+                // This request could arrive after the member's next one and undo it, so the member sends nothing more.
                 member.Leave();
                 return false;
             case ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress or ErrorCode.KafkaStorageError:
@@ -169,7 +168,7 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
         return true;
     }
 
-    /// <summary>By now, whoever had the partition has given it up, or was not heard of for a session.</summary>
+    /// <summary>The previous owner must have revoked the partition, or its session must have expired.</summary>
     private void Own(Member member, int partition)
     {
         if (member.Owned.TryAdd(partition, null))
@@ -193,7 +192,7 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
             connection, new OffsetFetchRequest { GroupId = Group, Topics = [new() { Name = Topic, PartitionIndexes = [.. member.Owned.Keys] }] });
         foreach (var partition in answer is { ErrorCode: 0 } ? answer.Topics.SelectMany(each => each.Partitions) : [])
         {
-            var position = Math.Max(partition.CommittedOffset, 0);    // −1: there is none
+            var position = Math.Max(partition.CommittedOffset, 0);    // −1: no committed offset
             Check(partition.PartitionIndex, position, _committed[partition.PartitionIndex]);
             member.Owned[partition.PartitionIndex] = position;
         }
@@ -231,14 +230,14 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
 
         if (answer is null)
         {
-            member.Leave();    // as after a heartbeat without an answer
+            member.Leave();    // as after a heartbeat without a response
         }
 
         return answer is not null;
     }
 
-    /// <param name="position">That the group has now.</param>
-    /// <param name="committed">What a member was told before that it has.</param>
+    /// <param name="position">The group's current committed offset.</param>
+    /// <param name="committed">An offset whose commit was acknowledged earlier.</param>
     private void Check(int partition, long position, long committed)
     {
         if (position < committed || position > _asked[partition])
@@ -255,24 +254,24 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
 
         public int Epoch { get; set; }
 
-        /// <summary>The last request was answered; if not, the next one says all again.</summary>
+        /// <summary>Whether the last request got a response. If not, the next one repeats all fields.</summary>
         public bool IsHeard { get; set; }
 
-        /// <summary>When the last request was sent that was answered.</summary>
+        /// <summary>When the last request that got a response was sent.</summary>
         public TimeSpan HeardAt { get; set; }
 
         public TimeSpan Interval { get; set; }
 
         public List<int> Assigned { get; set; } = [];
 
-        /// <summary>Partitions that it has not given up, with its positions in them; null: it does not know yet.</summary>
+        /// <summary>The partitions that it has not revoked, with their offsets; null until fetched.</summary>
         public Dictionary<int, long?> Owned { get; } = [];
 
         public bool IsLeaving => Epoch == Left;
 
         public bool HasLeft { get; set; }
 
-        /// <summary>It has nothing any more, and has yet to say so.</summary>
+        /// <summary>Drops all partitions. The coordinator does not know yet.</summary>
         public void Leave()
         {
             Epoch = Left;

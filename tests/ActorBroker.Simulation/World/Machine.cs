@@ -4,13 +4,13 @@ using Akka.Configuration;
 
 namespace ActorBroker.Simulation.World;
 
-/// <summary>One life of a process with its actor system. It ends all at once, and nobody in it hears of that.</summary>
+/// <summary>One process with its actor system. It stops abruptly, without notifying its actors.</summary>
 internal sealed class Machine : Setup
 {
-    /// <summary>Of a disk that nothing is wrong with.</summary>
+    /// <summary>The flush time of a healthy disk.</summary>
     public static readonly TimeSpan FlushTimeUsual = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>A system gives its scheduler and its loggers no setup: they find their machine here.</summary>
+    /// <summary>Akka passes no setup to schedulers and loggers, so they find their machine here.</summary>
     [ThreadStatic]
     private static Machine? _starting;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -26,15 +26,15 @@ internal sealed class Machine : Setup
 
     public TimeProvider Clock { get; }
 
-    /// <summary>By so much its time of day is ahead of the world's.</summary>
+    /// <summary>How far its wall clock is ahead of the simulation's.</summary>
     public TimeSpan ClockStep { get; set; }
 
     public bool IsUp { get; private set; } = true;
 
-    /// <summary>Done when it is not up any more.</summary>
+    /// <summary>Completes when the process stops.</summary>
     public Task Ended => _ended.Task;
 
-    /// <summary>Nothing of it runs for a while, and it does not notice: time goes on.</summary>
+    /// <summary>Whether the process is frozen while time advances.</summary>
     public bool IsPaused { get; private set; }
 
     /// <summary>What the disk takes for a flush, at most.</summary>
@@ -42,8 +42,8 @@ internal sealed class Machine : Setup
 
     public ActorSystem System { get; private set; } = null!;
 
-    /// <param name="provider">Of references to actors; <c>local</c>: it knows no other systems.</param>
-    /// <param name="setups">More for the actor system, which are given the machine's clock.</param>
+    /// <param name="provider">The actor ref provider; <c>local</c> disables remoting.</param>
+    /// <param name="setups">Creates additional actor system setups from the machine's clock.</param>
     public static Machine Start(VirtualWorld world, string name, string systemName, Config config, string provider, Func<Machine, Setup[]> setups)
     {
         var machine = new Machine(world, name);
@@ -65,7 +65,7 @@ internal sealed class Machine : Setup
 
     public void Pause() => IsPaused = true;
 
-    /// <summary>All that was due meanwhile happens now, in its order.</summary>
+    /// <summary>Runs, in order, everything that became due during the pause.</summary>
     public void Resume()
     {
         IsPaused = false;
@@ -78,7 +78,7 @@ internal sealed class Machine : Setup
 
     private static string NameOf<T>() => $"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}";
 
-    /// <summary>A dispatcher that the broker got and <see cref="Runtime"/> did not would bring threads of its own.</summary>
+    /// <summary>Rejects broker dispatchers that <see cref="Runtime"/> does not override, because they would start real threads.</summary>
     private static void RefuseThreads(Config settings)
     {
         var real = settings.GetValue("broker")?.GetObject()?.Items.Keys
@@ -92,7 +92,7 @@ internal sealed class Machine : Setup
     private static string Dispatchers(string settings, params string[] paths) =>
         string.Join('\n', paths.Select(path => $"{path} {{ type = \"{NameOf<VirtualDispatcherConfigurator>()}\", executor = \"\", throughput = 1{settings} }}"));
 
-    /// <summary>Wherever Akka would use a thread or a timer of its own.</summary>
+    /// <summary>Replaces all of Akka's threads and timers.</summary>
     private static readonly Config Runtime = ConfigurationFactory.ParseString($$"""
         akka {
           actor.ask-timeout = infinite

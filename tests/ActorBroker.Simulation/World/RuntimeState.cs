@@ -7,23 +7,21 @@ using Akka.Util.Internal;
 
 namespace ActorBroker.Simulation.World;
 
-/// <summary>What is different in each process, and has to be the same for two lives to be the same. All of it are private fields: one that a later version
-/// has no more fails at once.</summary>
+/// <summary>Fixes the per-process state that would make runs nondeterministic. It is all in private fields, so a library version that drops one fails immediately.</summary>
 internal static class RuntimeState
 {
     private const BindingFlags Static = BindingFlags.Static | BindingFlags.NonPublic | BindingFlags.Public;
     private static readonly long StopwatchTicks = Stopwatch.Frequency / TimeSpan.TicksPerSecond;
     private static readonly Stopwatch AkkaClock = (Stopwatch)ValueOf("Akka.Util.MonotonicClock", "Stopwatch");
 
-    /// <summary>First thing in the process. Hashes of text and of combined values have a random seed, and the order in which immutable collections are
-    /// enumerated follows from them; so does the order in which an actor's children are stopped.</summary>
+    /// <summary>Call first in the process. String hashes and combined hashes have a random seed, which determines the enumeration order of immutable collections and the order in which an actor's children stop.</summary>
     public static void FixHashes()
     {
         Write(typeof(object).Assembly.GetType("System.Marvin", throwOnError: true)!, "<DefaultSeed>k__BackingField", 0x5EEDUL);
         Write(typeof(HashCode), "s_seed", 0x5EEDU);
     }
 
-    /// <summary>On the simulation's thread, before the first actor system of each life.</summary>
+    /// <summary>Call on the simulation's thread, before the first actor system of each run.</summary>
     public static void Reset(int seed)
     {
         // Ids of actors, routing, jitter.

@@ -2,7 +2,7 @@ using Akka.Event;
 
 namespace ActorBroker.Simulation.World;
 
-/// <summary>Has what a machine logs in the trace. Called in place: a logger that is an actor makes the start of a system wait.</summary>
+/// <summary>Writes a machine's log to the trace. It runs synchronously, because a logger actor would block the start of the actor system.</summary>
 internal sealed class TraceLogger : MinimalLogger
 {
     private readonly Machine _machine = Machine.Starting;

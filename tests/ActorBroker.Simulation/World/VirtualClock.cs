@@ -1,6 +1,6 @@
 namespace ActorBroker.Simulation.World;
 
-/// <summary>The world's time, for whoever takes a <see cref="TimeProvider"/>.</summary>
+/// <summary>Virtual time as a <see cref="TimeProvider"/>.</summary>
 internal sealed class VirtualClock(Machine machine) : TimeProvider
 {
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;

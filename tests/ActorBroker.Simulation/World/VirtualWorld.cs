@@ -2,15 +2,14 @@ using Akka.Dispatch;
 
 namespace ActorBroker.Simulation.World;
 
-/// <summary>Time and order of everything that happens: one thread, a queue of mailboxes that have something to do, and a queue of what is due later.
-/// Which mailbox is next is chance, and chance comes from the seed.</summary>
+/// <summary>The deterministic scheduler: one thread, a queue of runnable mailboxes, and a queue of timers. The seed determines which mailbox runs next.</summary>
 /// <remarks>The loop is itself a work item of the thread pool, which has one thread. Whatever Akka, the client or .NET gives to the pool (continuations of
 /// tasks, mostly) runs between two steps, in an order that depends on nothing else.</remarks>
 internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
 {
     public static readonly DateTimeOffset Epoch = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    /// <summary>One time in so many, time goes on though there is work to do: that is a slow machine, whose timeouts race with its actors.</summary>
+    /// <summary>Once in this many steps, time advances although work is pending. This simulates a slow machine, whose timeouts race with its actors.</summary>
     private const int LagOneIn = 32;
     private static readonly TimeSpan LagMax = TimeSpan.FromMilliseconds(1);
 
@@ -33,22 +32,22 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
 
     public long Steps { get; private set; }
 
-    /// <summary>What an actor hears of what it is told; null: nothing.</summary>
+    /// <summary>Rewrites a message before delivery. Null drops it.</summary>
     public Func<object, object?> Hear { get; set; } = told => told;
 
     /// <summary>Sees every message, with the path of its recipient.</summary>
     public Action<string, object>? Observe { get; set; }
 
-    /// <summary>The life is over.</summary>
+    /// <summary>Whether the run has ended.</summary>
     public bool IsOver { get; set; }
 
     public void Note(string who, string what, object? detail = null) => trace.Add(Now.Ticks, who, what, detail);
 
-    /// <param name="machine">Must be up then, and the same as now; null: it happens in any case.</param>
+    /// <param name="machine">The action runs only if this process is still up. Null runs it unconditionally.</param>
     public void After(TimeSpan delay, Machine? machine, Action act) =>
         _later.Enqueue((machine, act), (Now + (delay > TimeSpan.Zero ? delay : TimeSpan.Zero), _scheduled++));
 
-    /// <summary>Done after so long.</summary>
+    /// <summary>Completes after this much virtual time.</summary>
     public Task Pause(TimeSpan time)
     {
         var over = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -56,7 +55,7 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
         return over.Task;
     }
 
-    /// <summary>Any time from nothing to <paramref name="longest"/>.</summary>
+    /// <summary>A random duration from zero to <paramref name="longest"/>.</summary>
     public TimeSpan UpTo(TimeSpan longest) => TimeSpan.FromTicks(Random.NextInt64(longest.Ticks + 1));
 
     public void Ready(IRunnable mailbox, Machine machine, string name)
@@ -71,7 +70,7 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
 
     /// <summary>Runs until the scenario has ended.</summary>
     /// <param name="problems">Gets what the scenario throws.</param>
-    /// <param name="patience">Of the real clock: whoever blocks the only thread is named then.</param>
+    /// <param name="patience">The wall-clock timeout, after which the code that blocks the only thread is reported.</param>
     public void Run(Func<Task> scenario, ICollection<string> problems, TimeSpan patience)
     {
         using var ended = new ManualResetEventSlim();
@@ -129,7 +128,7 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
         }
         catch (Exception failure)
         {
-            // Whatever a client is told that it should not be told.
+            // Any error that a client should not have seen.
             problems.Add(failure.ToString());
         }
 
