@@ -8,12 +8,11 @@ using Akka.Actor;
 
 namespace ActorBroker.Coordination;
 
-/// <summary>Makes the topic that keeps a kind of state when it is first needed, knows which node coordinates what, and has a coordinator for each partition of the
-/// topic that this node leads, from its first command on at the latest.</summary>
-/// <remarks>A coordinator ends when its partition is led here no more, is fenced, or is led in another epoch: another node may have coordinated between the two.</remarks>
+/// <summary>Creates an internal topic on demand, resolves keys to coordinators, and lazily starts a coordinator for each partition that this node leads.</summary>
+/// <remarks>A coordinator resigns when its partition loses leadership, fails or changes epoch: another node may have been the coordinator in between.</remarks>
 internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
 {
-    /// <summary>How long clients may wait for an answer from a coordinator that is none any more.</summary>
+    /// <summary>Bounds how long clients wait on a coordinator that has lost leadership.</summary>
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly string _topic;
@@ -24,8 +23,8 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
     private long _started;
 
     /// <param name="node">This node.</param>
-    /// <param name="topic">Keeps the state.</param>
-    /// <param name="partitions">That it gets.</param>
+    /// <param name="topic">The internal topic that stores the state.</param>
+    /// <param name="partitions">Its partition count, if it has to be created.</param>
     protected CoordinatorsActor(NodeId node, string topic, int partitions, IClusterMetadata metadata, PartitionDirectory directory)
     {
         (Node, _topic, _partitions, Metadata, _directory) = (node, topic, partitions, metadata, directory);
@@ -37,18 +36,17 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>This one.</summary>
     protected NodeId Node { get; }
 
     protected IClusterMetadata Metadata { get; }
 
-    /// <summary>Null: nobody has needed it yet.</summary>
+    /// <summary>Null until the topic is created.</summary>
     protected TopicImage? Topic => Metadata.Current.Topic(_topic);
 
-    /// <summary>Those that there are.</summary>
+    /// <summary>The running coordinators.</summary>
     protected IEnumerable<IActorRef> Coordinators => _coordinators.Values.Select(coordinator => coordinator.Actor);
 
-    /// <summary>The partition that keeps what has this key: Java's hash of it, made positive, modulo the number of partitions.</summary>
+    /// <summary>The partition of a key, as in Kafka: the absolute value of its Java hash code, modulo the partition count.</summary>
     public static int PartitionFor(string key, int partitions)
     {
         var hash = 0;
@@ -60,10 +58,10 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
         return (hash == int.MinValue ? 0 : Math.Abs(hash)) % partitions;
     }
 
-    /// <summary>A coordinator reloads its state after a failed command. What it lets escape, it cannot recover from.</summary>
+    /// <summary>A coordinator reloads its state after a failed command, so an exception that escapes it is unrecoverable.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new NodeSupervisor();
 
-    /// <param name="leader">Of the partition, in the term that the coordinator is for.</param>
+    /// <param name="leader">The partition's route in the coordinator's leader epoch.</param>
     protected abstract Props PropsOf(TopicPartition partition, PartitionRoute leader);
 
     /// <summary>The coordinator of a key, started when there is none; null when this node does not lead its partition.</summary>
@@ -91,20 +89,20 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
             return null;
         }
 
-        // Numbered, because the one before may still be on its way out.
+        // The name is numbered because the previous coordinator may still be stopping.
         var actor = Context.ActorOf(PropsOf(name, leader), $"{name}-{_started++}");
         _coordinators.Add(name.Partition, new Coordinator(name, leader, actor));
         Timers.StartPeriodicTimer(nameof(CheckTick), new CheckTick(), CheckInterval);
         return actor;
     }
 
-    /// <summary>Coordinates all that this node is to, also that of which nobody is heard.</summary>
+    /// <summary>Starts the coordinators of all partitions that this node leads, even those without requests.</summary>
     protected IActorRef[] CoordinateAll() => Topic is { } topic
         ? [.. Enumerable.Range(0, topic.Partitions.Length).Select(partition => Find(topic, partition)).OfType<IActorRef>()]
         : [];
 
-    /// <summary>Asks all coordinators of this node, and tells the sender what they say together.</summary>
-    /// <param name="join">Makes one answer of theirs; gets whether all have answered.</param>
+    /// <summary>Sends a request to all coordinators on this node, and the merged response to the sender.</summary>
+    /// <param name="join">Merges the responses. Its second argument is whether all coordinators responded.</param>
     protected void AskAll<TAnswer>(object question, Func<IReadOnlyList<TAnswer>, bool, object> join)
         where TAnswer : class
     {
@@ -115,7 +113,7 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
             return;
         }
 
-        // Asked from here, as they are told to resign: none is asked after its end.
+        // Sent by this actor, like Resign, so that no request reaches a coordinator after it has stopped.
         var (client, count) = (Sender, coordinators.Length);
         var gathering = Context.ActorOf(Props.Create(() => new GatheringActor<TAnswer>(client, count, join)));
         foreach (var coordinator in coordinators)
@@ -124,7 +122,7 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <summary>The node that coordinates a key; <see cref="NodeId.None"/>: none does now.</summary>
+    /// <summary>The coordinator node of a key, or <see cref="NodeId.None"/>.</summary>
     protected NodeId LeaderOf(TopicImage topic, string key) => LeaderOf(topic, topic.Partitions[PartitionFor(key, topic.Partitions.Length)]);
 
     protected NodeId LeaderOf(TopicImage topic, PartitionImage partition) => _directory.LeaderOf(Metadata.Current, topic, partition, Node).Leader;
@@ -145,7 +143,7 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <param name="failure">Why there is no topic, for when there is none all the same: another node may have made it.</param>
+    /// <param name="failure">The error to report if the topic still does not exist; another node may have created it.</param>
     private void AnswerWaiting(string failure)
     {
         foreach (var (client, command) in _waiting)
@@ -163,7 +161,7 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
         _waiting.Clear();
     }
 
-    /// <summary>The key's own partition decides; others may be down.</summary>
+    /// <summary>Only the key's partition needs a leader.</summary>
     private void Answer(IActorRef client, PrepareCoordinator command, TopicImage topic)
     {
         var leader = LeaderOf(topic, command.Key);
@@ -196,7 +194,7 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
         coordinator.Actor.Tell(new Resign());
     }
 
-    /// <param name="Leader">Of the partition, in the term that it is bound to.</param>
+    /// <param name="Leader">The partition's route in the coordinator's leader epoch.</param>
     private sealed record Coordinator(TopicPartition Partition, PartitionRoute Leader, IActorRef Actor);
 
     private sealed record CheckTick;

@@ -2,16 +2,16 @@ using Akka.Actor;
 
 namespace ActorBroker.Coordination;
 
-/// <summary>Waits for what all coordinators of a node answer to one question, answers once and stops.</summary>
-/// <typeparam name="TAnswer">Of each coordinator.</typeparam>
+/// <summary>Collects the responses of all coordinators on a node to one request, sends the merged response and stops.</summary>
+/// <typeparam name="TAnswer">The response of one coordinator.</typeparam>
 internal sealed class GatheringActor<TAnswer> : ReceiveActor
     where TAnswer : class
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
     private readonly List<TAnswer> _answers = [];
 
-    /// <param name="coordinators">How many are asked, on this actor's behalf.</param>
-    /// <param name="join">Makes one answer of those that came; gets whether these are all.</param>
+    /// <param name="coordinators">The number of expected responses.</param>
+    /// <param name="join">Merges the responses. Its second argument is whether all arrived.</param>
     public GatheringActor(IActorRef client, int coordinators, Func<IReadOnlyList<TAnswer>, bool, object> join)
     {
         SetReceiveTimeout(Timeout);

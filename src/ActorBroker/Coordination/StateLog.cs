@@ -5,10 +5,9 @@ using Akka.Actor;
 
 namespace ActorBroker.Coordination;
 
-/// <summary>What a coordinator writes to its partition, and what follows when it is stored.</summary>
-/// <remarks>Owner: the coordinator, which gets the partition's replies and hands them in. Bound to one term of the partition: in another nothing
-/// is written.</remarks>
-/// <param name="leader">Of the partition, in the term that the coordinator is for.</param>
+/// <summary>Writes a coordinator's records to its partition, and runs a callback when each write completes.</summary>
+/// <remarks>Owner: the coordinator, which passes in the partition's replies. Writes only in one leader epoch.</remarks>
+/// <param name="leader">The partition's route in that epoch.</param>
 internal sealed class StateLog(TopicPartition partition, PartitionRoute leader, PartitionDirectory directory, TimeProvider clock, IActorRef coordinator)
 {
     private readonly Dictionary<long, Action<StateWritten>> _writes = [];
@@ -16,7 +15,7 @@ internal sealed class StateLog(TopicPartition partition, PartitionRoute leader, 
     private long _nextWrite;
     private bool _isSuspended;
 
-    /// <summary>False while the partition refuses everything, and once its term is over.</summary>
+    /// <summary>False if the partition has failed or the leader epoch has ended.</summary>
     public bool IsOpen => directory.FindLeader(partition) is { Fenced: null } route && route.IsSameTerm(leader);
 
     public LeaderEpoch Epoch => leader.Epoch;
@@ -29,10 +28,10 @@ internal sealed class StateLog(TopicPartition partition, PartitionRoute leader, 
     public void Tell(object message) => leader.Actor.Tell(message, coordinator);
 
     /// <param name="records">A null value deletes the key.</param>
-    /// <param name="then">Gets whether they are stored.</param>
+    /// <param name="then">Receives whether the records were committed.</param>
     public void Write(IEnumerable<(byte[] Key, byte[]? Value)> records, Action<bool> then) => Write(records, null, written => then(written.IsStored));
 
-    /// <param name="transaction">That the records belong to; null: none.</param>
+    /// <param name="transaction">The records' transaction, or null.</param>
     public void Write(IEnumerable<(byte[] Key, byte[]? Value)> records, BatchTransaction? transaction, Action<StateWritten> then)
     {
         var batch = new BatchWriter();
@@ -53,7 +52,7 @@ internal sealed class StateLog(TopicPartition partition, PartitionRoute leader, 
     public void End(long producerId, ReadOnlyMemory<byte> marker, Action<StateWritten> then) =>
         Send(id => new EndTransaction(id, producerId, marker, leader.Epoch), then);
 
-    /// <summary>A write was answered.</summary>
+    /// <summary>Completes a write.</summary>
     public void OnWritten(long id, StateWritten written)
     {
         _abandoned.Remove(id);

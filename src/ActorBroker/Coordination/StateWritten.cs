@@ -3,9 +3,9 @@ using ActorBroker.Partitions;
 
 namespace ActorBroker.Coordination;
 
-/// <summary>What became of a write to a coordinator's partition.</summary>
-/// <param name="At">Offset of its first record; <see cref="Offset.None"/>: nobody may be told that it is stored, though it may be.</param>
-/// <param name="Error">Why not; null: the term is over, or it is stored.</param>
+/// <summary>The result of a write to a coordinator's partition.</summary>
+/// <param name="At">The offset of its first record. With <see cref="Offset.None"/> the write must not be acknowledged, although it may still commit.</param>
+/// <param name="Error">The append error; null on success, or if the write was abandoned.</param>
 internal readonly record struct StateWritten(Offset At, AppendError? Error = null)
 {
     public bool IsStored => At != Offset.None;

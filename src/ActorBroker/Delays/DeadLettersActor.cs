@@ -9,11 +9,11 @@ using Akka.Actor;
 
 namespace ActorBroker.Delays;
 
-/// <summary>Carries dead letters from this node's retry topics and share groups to their dead-letter topics, wherever these are led.</summary>
-/// <remarks>It keeps nothing that could not be lost: a partition sends its batch until it hears that it is committed, and has one under way at a time.</remarks>
+/// <summary>Routes dead letters from this node's retry topics and share groups to the leaders of their dead-letter topics.</summary>
+/// <remarks>Needs no durable state: each partition has one batch in flight, and retries it until it is acknowledged.</remarks>
 internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
 {
-    /// <summary>Who waits for an answer is forgotten after so long.</summary>
+    /// <summary>A call without a response is dropped after this time.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly NodeId _node;
@@ -23,11 +23,11 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
     private readonly Func<Guid> _newId;
     private readonly IActorRef _transport;
 
-    /// <summary>How to answer: by the number of an append here, or by the id of a letter to another node.</summary>
+    /// <summary>The reply callbacks, by the ID of a local append or of a peer RPC.</summary>
     private readonly Dictionary<object, Action<string?>> _calls = [];
     private long _appends;
 
-    /// <param name="defaults">Of the node's file.</param>
+    /// <param name="defaults">The node's topic defaults.</param>
     public DeadLettersActor(
         NodeId node, TopicSettings defaults, IClusterMetadata metadata, PartitionDirectory directory, Func<Guid> newId, IActorRef transport)
     {

@@ -8,22 +8,22 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Delays;
 
-/// <summary>Takes the records that are to wait out of a producer's batch, whichever door it came through.</summary>
-/// <param name="defaults">Of the node's file.</param>
-/// <param name="rights">Of the producer.</param>
+/// <summary>Splits the delayed records off a producer's batch, for every produce API.</summary>
+/// <param name="defaults">The node's topic defaults.</param>
+/// <param name="rights">The producer's permissions.</param>
 internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, TopicSettings defaults, ClientRights rights)
 {
-    /// <summary>Records wait unpacked. A batch may hold so much of them, or what its topic allows a batch, if that is more.</summary>
+    /// <summary>Delayed records are stored uncompressed. A batch may hold this much, or the topic's batch limit if that is larger.</summary>
     private const int HeldBytesMax = 16 * ByteSizes.MiB;
 
-    /// <summary>False for nearly all batches, which cost nothing more.</summary>
+    /// <summary>A cheap check that is false for nearly all batches.</summary>
     public static bool MayWait(TopicSettings topic, in RecordTimes times) => times.MayAskForDelay || topic.Delivery.DelayMs > 0 || topic.Delivery.IsRetry;
 
     /// <param name="batch">Has passed <see cref="BatchCheck"/>.</param>
     /// <param name="nowMs">Since 1970.</param>
-    /// <param name="roomBytes">What there is memory for.</param>
-    /// <param name="split">Null: no record waits, or the batch is refused.</param>
-    /// <returns>Null: it may be appended.</returns>
+    /// <param name="roomBytes">The available memory.</param>
+    /// <param name="split">Null if no record is delayed or the batch is rejected.</param>
+    /// <returns>Null if the batch may be appended.</returns>
     public DelayRefusal? Split(TopicPartition partition, TopicSettings topic, BatchView batch, long nowMs, int roomBytes, out SplitBatch? split)
     {
         split = null;
@@ -35,7 +35,7 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
         using var records = new RecordReader(batch);
         if (topic.Delivery is { DelayMs: 0, IsRetry: false } && !DeliveryWishes.AreIn(records))
         {
-            return null;    // something looked like a header of ours
+            return null;    // the header scan had a false positive
         }
 
         var bytesMax = Math.Min(Math.Max(HeldBytesMax, topic.BatchBytesMax), roomBytes);
@@ -84,7 +84,7 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
             : new SplitBatch(rest.ToArray(), held.ToArray(isFollowed: true, nowMs), sent.RecordCount);
     }
 
-    /// <summary>What is written to a retry topic may end in its partner, so that the producer needs the right for that one, too.</summary>
+    /// <summary>Records of a retry topic may end up in its dead-letter topic, so the producer needs write permission for both.</summary>
     private DelayRefusal? WhyNoRetry(TopicPartition partition)
     {
         var partner = RetryTopics.DeadLettersOf(RetryTopics.GroupOf(partition.Topic) ?? "");
@@ -94,7 +94,7 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
             : null;
     }
 
-    /// <summary>An older node would copy the records, and never release them when it leads.</summary>
+    /// <summary>An older node would replicate the records, but never release them as leader.</summary>
     private DelayRefusal? WhyNotYet(TopicPartition partition)
     {
         var image = metadata.Current;

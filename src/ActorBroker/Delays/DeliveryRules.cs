@@ -7,8 +7,7 @@ using static ActorBroker.Delays.DeliveryWishes;
 
 namespace ActorBroker.Delays;
 
-/// <summary>Decides of each record of a batch whether it waits, for how long, where it goes then and with which headers. No clock, no I/O; allocates nothing for a record
-/// that it takes.</summary>
+/// <summary>Decides each record's delay, destination and headers. Uses no clock or I/O, and allocates nothing for an accepted record.</summary>
 internal sealed class DeliveryRules
 {
     private static readonly byte[] ReasonName = Utf8(DeadLetterHeaders.Reason);
@@ -38,11 +37,11 @@ internal sealed class DeliveryRules
 
     private delegate bool Parser(ReadOnlySpan<char> text, out long ms);
 
-    /// <summary>What becomes of the headers of the record that was judged last, if it waits.</summary>
+    /// <summary>The header changes for the last evaluated record, if it is delayed.</summary>
     public HeaderChange Headers { get; }
 
-    /// <param name="hold">Null: it does not wait.</param>
-    /// <returns>Why it is refused, to follow "the record"; null: it is not.</returns>
+    /// <param name="hold">Null if the record is not delayed.</param>
+    /// <returns>The rejection reason, worded to follow "the record"; null if it is accepted.</returns>
     public string? Judge(Record record, out Hold? hold)
     {
         (hold, _isDeadLetter) = (null, false);
@@ -87,7 +86,7 @@ internal sealed class DeliveryRules
             : null;
     }
 
-    /// <summary>As seconds it is between the years 2001 and 2286.</summary>
+    /// <summary>Read as seconds, the value is between the years 2001 and 2286.</summary>
     private static bool LooksLikeSeconds(long ms) => ms is >= 1_000_000_000 and < 10_000_000_000;
 
     private string TooLong(string name, NullableBytes value) =>
@@ -144,7 +143,7 @@ internal sealed class DeliveryRules
         Headers.Add(name, text[..length]);
     }
 
-    /// <summary>A dead letter of another group that is given up again says why it was this time.</summary>
+    /// <summary>Drops old dead-letter headers too, so that a record that is dead-lettered again carries the new reason.</summary>
     private bool IsDropped(ReadOnlySpan<byte> name) =>
         IsOfDelay(name) || (_isDeadLetter ? IsOfRetry(name) || name.StartsWith(DeadLetterPrefix) : _settings.IsRetry && name.SequenceEqual(AttemptName));
 
@@ -156,7 +155,7 @@ internal sealed class DeliveryRules
         return value.IsNull || (Encoding.UTF8.TryGetChars(value.Span, text, out var length) && parse(text[..length], out ms));
     }
 
-    /// <summary>For a message, and so for the node's log: it may be anything.</summary>
+    /// <summary>Truncates and sanitizes an untrusted header value for error messages and the log.</summary>
     private static string Shown(NullableBytes value)
     {
         var shown = value.Span[..Math.Min(value.Span.Length, DeliveryTimes.LengthMax)].ToArray();

@@ -4,7 +4,7 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.Delays;
 
-/// <summary>The headers of one record that the broker acts on, seen in place. What is missing is null; a header without a value is empty.</summary>
+/// <summary>A view of a record's delay and retry headers. A missing header is null; a header without a value is empty.</summary>
 internal readonly ref struct DeliveryWishes
 {
     private static readonly byte[] AtName = Utf8(DeliveryHeaders.At);
@@ -53,7 +53,7 @@ internal readonly ref struct DeliveryWishes
 
     public bool GivesUp { get; }
 
-    /// <summary>The group that has given it up.</summary>
+    /// <summary>The group that dead-lettered the record.</summary>
     public NullableBytes DeadLetterOf { get; }
 
     public bool HasTime => !At.IsNull || !After.IsNull;

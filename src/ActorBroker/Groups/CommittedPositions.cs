@@ -6,15 +6,15 @@ using ActorBroker.Observability;
 
 namespace ActorBroker.Groups;
 
-/// <summary>The positions of all groups that this node coordinates, for whoever wants to see them without asking a coordinator.</summary>
-/// <remarks>Any thread. Each coordinator shows its own table while it has one.</remarks>
+/// <summary>The committed offsets of all groups that this node coordinates, readable without a request to a coordinator.</summary>
+/// <remarks>Thread-safe. Each coordinator publishes its table while it is loaded.</remarks>
 internal sealed class CommittedPositions
 {
     private readonly ConcurrentDictionary<TopicPartition, GroupTable> _tables = new();
 
     public IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> All => _tables.Values.SelectMany(table => table.Shown);
 
-    /// <summary>Of the partitions that this node delivers to share groups.</summary>
+    /// <summary>The counters of the share partitions that this node leads.</summary>
     public ConcurrentDictionary<(string Group, TopicPartition Partition), ShareCounters> ShareCounters { get; } = new();
 
     /// <summary>The share groups' progress as committed offsets, so that lag is computed in the same way.</summary>
@@ -29,9 +29,9 @@ internal sealed class CommittedPositions
     /// <returns>Null unless the partition's coordinator is loaded.</returns>
     public GroupTable? Find(TopicPartition partition) => _tables.GetValueOrDefault(partition);
 
-    /// <param name="partition">Of the topic that keeps the groups.</param>
+    /// <param name="partition">A partition of <c>__consumer_offsets</c>.</param>
     public void Show(TopicPartition partition, GroupTable table) => _tables[partition] = table;
 
-    /// <summary>No effect when another coordinator shows its table already.</summary>
+    /// <summary>Has no effect if a newer coordinator has already published its table.</summary>
     public void Hide(TopicPartition partition, GroupTable table) => _tables.TryRemove(new(partition, table));
 }

@@ -5,8 +5,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Groups;
 
-/// <summary>What the members of a group of consumers say about themselves, as far as a coordinator needs it: the topics that they read.
-/// The rest is between the members.</summary>
+/// <summary>Reads the topics and partitions from the classic consumer protocol's subscriptions and assignments.</summary>
 internal static class ConsumerSubscription
 {
     public const string ProtocolType = "consumer";
@@ -14,7 +13,7 @@ internal static class ConsumerSubscription
     /// <summary>Every later version begins with the fields of this one.</summary>
     private const short CommonVersion = 0;
 
-    /// <returns>Null when the group is none of consumers, or the metadata is no subscription.</returns>
+    /// <returns>Null if the protocol type is not consumer, or the metadata is not a subscription.</returns>
     public static HashSet<string>? TopicsOf(string protocolType, byte[] metadata)
     {
         var reader = new WireReader(metadata);
@@ -23,7 +22,7 @@ internal static class ConsumerSubscription
         return protocolType == ProtocolType && reader.Error == WireError.None ? [.. subscription.Topics] : null;
     }
 
-    /// <returns>None when the group is none of consumers, or the bytes are no assignment.</returns>
+    /// <returns>Empty if the protocol type is not consumer, or the bytes are not an assignment.</returns>
     public static TopicPartition[] PartitionsOf(string protocolType, byte[] assignment)
     {
         var reader = new WireReader(assignment);
@@ -36,8 +35,7 @@ internal static class ConsumerSubscription
         ];
     }
 
-    /// <summary>Whether a member asks for the same as another did. Which partitions it had, and in which generation, is new after each start
-    /// of a consumer, and changes nothing.</summary>
+    /// <summary>Whether two subscriptions have the same topics. Ignores owned partitions and generation, which change with each restart.</summary>
     public static bool IsSame(string protocolType, byte[] before, byte[] after) =>
         TopicsOf(protocolType, before) is { } topics && TopicsOf(protocolType, after) is { } others
             ? topics.SetEquals(others)

@@ -4,9 +4,8 @@ using ActorBroker.Partitions;
 
 namespace ActorBroker.Groups;
 
-/// <summary>Command: a producer's transaction is over in a partition of <c>__consumer_offsets</c>: the positions that groups committed in it count from now on, or are
-/// forgotten. Answered as <see cref="EndTransaction"/>.</summary>
-/// <param name="Marker">The control batch that says so.</param>
+/// <summary>Command: end a producer's transaction in a partition of <c>__consumer_offsets</c>, applying or discarding its offsets. The replies are those of <see cref="EndTransaction"/>.</summary>
+/// <param name="Marker">The transaction marker.</param>
 internal sealed record EndGroupTransaction(RequestId Id, int Partition, long ProducerId, bool IsCommitted, ReadOnlyMemory<byte> Marker)
 {
     public AppendRefused Refusal => new(Id, AppendError.NotLeader, Offset.None);

@@ -48,10 +48,10 @@ internal sealed class Group(string id, GroupSettings settings)
 
     public IReadOnlyCollection<GroupMember> Members => _members;
 
-    /// <summary>When the last member left, in milliseconds of the wall clock, which the group does not know: its owner sets it. Null: not known.</summary>
+    /// <summary>When the last member left, in wall-clock milliseconds; null if unknown. Set by the coordinator.</summary>
     public long? EmptySince { get; set; }
 
-    /// <summary>Topics that the members read; null: that is not known.</summary>
+    /// <summary>The subscribed topics; null if unknown.</summary>
     public IReadOnlySet<string>? SubscribedTopics => _members.TopicsUnder(ProtocolType, ProtocolName ?? "");
 
     /// <summary>Replies to be sent by the owner after each call.</summary>
@@ -63,10 +63,10 @@ internal sealed class Group(string id, GroupSettings settings)
     /// <summary>The last write failed, so the log has other members than the group. The next tick retries it.</summary>
     public bool HasFailedWrite { get => field && State is GroupState.Empty or GroupState.Stable; private set; }
 
-    /// <summary>True while time matters to the group.</summary>
+    /// <summary>Whether the group has timeouts to check.</summary>
     public bool NeedsTicks => _members.Count > 0 || _pendingMembers.Count > 0;
 
-    /// <summary>Null: none is kept.</summary>
+    /// <summary>Null if history is disabled.</summary>
     public GroupHistory? History => field ??= settings.Events is { } trail ? new GroupHistory(Id, trail, () => Generation) : null;
 
     public void Join(JoinGroup join, IActorRef client, long now)
@@ -132,7 +132,7 @@ internal sealed class Group(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>What had to be stored is stored, or could not be.</summary>
+    /// <summary>Handles the result of writing the group's metadata.</summary>
     public void Stored(int generation, bool isStored, long now)
     {
         if (generation != Generation)
@@ -219,7 +219,7 @@ internal sealed class Group(string id, GroupSettings settings)
         return GroupError.None;
     }
 
-    /// <summary>Whether a commit by this member, or by nobody (generation −1), is in order.</summary>
+    /// <summary>Validates an offset commit by a member, or by a standalone client (generation −1).</summary>
     public GroupError CheckCommit(CommitOffsets commit, long now)
     {
         if (commit.Generation < 0)
@@ -237,8 +237,7 @@ internal sealed class Group(string id, GroupSettings settings)
         return State == GroupState.CompletingRebalance && commit.Transaction is null ? GroupError.RebalanceInProgress : GroupError.None;
     }
 
-    /// <summary>Members that fell silent leave; a rebalance that takes too long goes on without those that did not come. Static members
-    /// among them stay for as long as their sessions last (KIP-345).</summary>
+    /// <summary>Expires sessions. After the rebalance timeout, completes the rebalance without the missing members; static members stay until their sessions expire (KIP-345).</summary>
     public void Tick(long now)
     {
         MustStore |= HasFailedWrite;
@@ -276,7 +275,7 @@ internal sealed class Group(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>Answers every join and sync that waits with an error: the group goes on elsewhere.</summary>
+    /// <summary>Fails all pending JoinGroup and SyncGroup requests.</summary>
     public void AnswerAll(GroupError error)
     {
         foreach (var member in _members)
@@ -285,7 +284,7 @@ internal sealed class Group(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>Puts back what was stored. Sessions begin with <see cref="Resume"/>.</summary>
+    /// <summary>Restores the stored state. Sessions start with <see cref="Resume"/>.</summary>
     public void Restore(
         int generation, string protocolType, string? protocolName, string? leaderId, IEnumerable<(JoinGroup Join, byte[] Assignment)> members, long? emptySince = null)
     {
@@ -303,10 +302,10 @@ internal sealed class Group(string id, GroupSettings settings)
         State = _members.Count == 0 ? GroupState.Empty : GroupState.Stable;
     }
 
-    /// <summary>Partitions are to be shared out anew.</summary>
+    /// <summary>Starts a rebalance.</summary>
     public void Rebalance(long now) => PrepareRebalance(now);
 
-    /// <summary>The group is served from now on: members have a full session, however long it took to read what was stored.</summary>
+    /// <summary>Starts serving the loaded group. Members get a full session, however long loading took.</summary>
     public void Resume(long now)
     {
         foreach (var member in _members)
@@ -333,7 +332,7 @@ internal sealed class Group(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>A static member came back under a new member id (KIP-345): it keeps its assignment when it asks for the same.</summary>
+    /// <summary>A static member rejoined with a new member ID (KIP-345). It keeps its assignment if its subscription is unchanged.</summary>
     private void ReplaceStatic(GroupMember old, string memberId, JoinGroup join, IActorRef client, long now)
     {
         Answer(old, GroupError.FencedInstance);
@@ -350,7 +349,7 @@ internal sealed class Group(string id, GroupSettings settings)
         if (State == GroupState.Stable && _members.ChooseProtocol() == ProtocolName
             && ConsumerSubscription.IsSame(ProtocolType, old.MetadataOf(ProtocolName), member.MetadataOf(ProtocolName)))
         {
-            // What is being stored now does not know the new member id.
+            // A write in flight does not have the new member ID.
             _mustStoreAgain = MustStore;
             MustStore = true;
         }
@@ -361,7 +360,7 @@ internal sealed class Group(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>Static members hear that they are back once their new ids are stored: a coordinator that reads the old ones would fence them.</summary>
+    /// <summary>Responds to rejoined static members only once their new IDs are stored: a coordinator that loaded the old IDs would fence them.</summary>
     private void AnswerReturned(bool isStored, long now)
     {
         foreach (var member in _members)
@@ -379,8 +378,7 @@ internal sealed class Group(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>A leader leads on, so that somebody notices new partitions, but leaves the assignment as it is (KIP-814). One that cannot be told
-    /// so would assign anew, in vain: it is shown the id that it had, and takes another for the leader.</summary>
+    /// <summary>A rejoined leader stays leader, so that it notices new partitions, but skips the assignment (KIP-814). An older client cannot skip it, so it gets its former ID as the leader ID and acts as a follower.</summary>
     private JoinedGroup Returned(RequestId id, GroupMember member) =>
         member.Id != LeaderId ? Joined(id, member)
         : member.CanSkipAssignment ? Joined(id, member) with { SkipAssignment = true }
@@ -463,7 +461,7 @@ internal sealed class Group(string id, GroupSettings settings)
         _rebalanceEndsAt = now + (long)_members.RebalanceTimeout.TotalMilliseconds;
         if (_members.FirstOrDefault(member => member.WaitingJoin is not null) is not { } present)
         {
-            // Only static members are left, and all are away: one comes back, or their sessions end.
+            // Only absent static members are left. Wait until one rejoins or their sessions expire.
             _awaitsMore = false;
             return;
         }
@@ -516,7 +514,7 @@ internal sealed class Group(string id, GroupSettings settings)
 
     private TopicPartition[] PartitionsOf(GroupMember member) => ConsumerSubscription.PartitionsOf(ProtocolType, member.Assignment);
 
-    /// <param name="duty">What they have not done.</param>
+    /// <param name="duty">The action that they missed, for the history.</param>
     private void RemoveLate(Func<GroupMember, bool> isLate, string duty)
     {
         foreach (var member in _members.Where(isLate).ToArray())
@@ -561,7 +559,7 @@ internal sealed class Group(string id, GroupSettings settings)
         _mustStoreAgain = false;
     }
 
-    /// <summary>Who waited was silent because it waited: its session begins anew.</summary>
+    /// <summary>Also renews the sessions, because members send no heartbeats while they wait.</summary>
     private void AnswerSyncs(GroupError error, long now)
     {
         foreach (var member in _members)

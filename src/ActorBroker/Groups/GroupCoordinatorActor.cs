@@ -27,7 +27,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private ShareGroupManager _shares;
     private bool _ticks;
 
-    /// <param name="leader">Of the partition, in the term that the coordinator is for.</param>
+    /// <param name="leader">The partition's route in the coordinator's leader epoch.</param>
     public GroupCoordinatorActor(
         TopicPartition partition, PartitionRoute leader, GroupSettings settings, IClusterMetadata metadata, PartitionDirectory directory, TimeProvider clock)
         : base(partition, leader, directory, clock)
@@ -39,7 +39,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         _shares = Shares();
     }
 
-    /// <summary>What the members' times are measured with, in milliseconds: it only goes forward, whatever is done to the wall clock.</summary>
+    /// <summary>Monotonic time in milliseconds, for member timeouts.</summary>
     private long Now => (long)Clock.GetElapsedTime(0, Clock.GetTimestamp()).TotalMilliseconds;
 
     protected override void PreStart()
@@ -82,7 +82,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     protected override void Serve()
     {
-        // What is not about a group of the new protocol goes on to the next that takes it.
+        // A command that is not handled here falls through to the handlers below.
         Receive<IGroupCommand>(m => _transitions.TryHold(m, Sender) || ServeShareGroup(m) || _consumers.ServeClassic(m, Sender));
         Receive<StoreShareState>(m => _shares.Store(m, Sender));
         Receive<JoinGroup>(OnJoin);
@@ -155,7 +155,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         _consumers.End(error);
     }
 
-    /// <summary>Writes once more all that is alive.</summary>
+    /// <summary>Rewrites all live records.</summary>
     private void WriteAgain()
     {
         foreach (var records in GroupRecords.Of(_store, WallNow).Chunk(RecordsAtOnce))
@@ -269,7 +269,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private GroupError CheckMetadata(CommittedOffset offset) =>
         offset.Metadata.Length > _settings.OffsetMetadataBytesMax ? GroupError.MetadataTooLarge : GroupError.None;
 
-    /// <summary>A topic that was deleted and made again is another one: what was committed for the first says nothing about it.</summary>
+    /// <summary>Omits offsets that were committed for a deleted topic, even if it has been recreated.</summary>
     private void OnFetchOffsets(FetchOffsets command)
     {
         if (_store.Consumers.Find(command.GroupId)?.CheckFetch(command) is { } error and not GroupError.None)
@@ -418,7 +418,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         }
     }
 
-    /// <summary>Sends what the group has to say, stores what must be stored, keeps its time.</summary>
+    /// <summary>Sends the group's responses, starts the timer, and writes the group's metadata if needed.</summary>
     private void AfterChange(Group group)
     {
         Send(group);

@@ -4,16 +4,16 @@ using ActorBroker.Messages;
 namespace ActorBroker.Groups;
 
 /// <summary>A member of a group of either protocol, as its history names it.</summary>
-/// <param name="Host">Address and port that it was heard from last.</param>
+/// <param name="Host">The address and port of its last request.</param>
 internal readonly record struct MemberName(string Id, string? InstanceId, string ClientId, string Host)
 {
     public string Address => EventTrail.AddressOf(Host);
 
-    /// <summary>By the name that people gave it, where there is one.</summary>
+    /// <summary>Prefers the configured instance ID or client ID to the generated member ID.</summary>
     public override string ToString() => $"member {EventTrail.Short(InstanceId ?? (ClientId.Length > 0 ? ClientId : Id))}";
 }
 
-/// <summary>Takes down what happens to one group, in the same words for both protocols, and remembers why it has to share its partitions out anew.</summary>
+/// <summary>Records the events of one group, in the same words for all protocols, and tracks the causes of its next rebalance.</summary>
 /// <remarks>Owner: the group.</remarks>
 /// <param name="epoch">The group's, or its generation.</param>
 internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epoch)
@@ -25,14 +25,14 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
     private readonly List<string> _causes = [];
     private int _moreCauses;
 
-    /// <summary>All that has happened since partitions were shared out last.</summary>
+    /// <summary>The changes since the last assignment.</summary>
     public string Cause => _causes.Count == 0 ? "a rebalance had begun before this node took the group over"
         : string.Join("; then ", _causes) + (_moreCauses > 0 ? $"; and {Words.Count(_moreCauses, "more change")}" : "");
 
-    /// <summary>What a client says of its own reasons, for the end of a sentence; nothing where it says nothing.</summary>
+    /// <summary>Formats the client's reason as the end of a sentence; empty if it gave none.</summary>
     public static string Saying(string? reason) => string.IsNullOrEmpty(reason) ? "" : $", saying \"{EventTrail.Short(reason)}\"";
 
-    /// <summary>Partitions are to be shared out anew, for this reason.</summary>
+    /// <summary>Adds a cause of the next rebalance.</summary>
     public void Because(string cause)
     {
         if (_causes.Count < CausesNamed)
@@ -45,7 +45,7 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
         }
     }
 
-    /// <summary>Partitions are shared out, or nobody is left: what happens from now on has other causes.</summary>
+    /// <summary>Clears the causes after an assignment, or when the group becomes empty.</summary>
     public void Settled()
     {
         _causes.Clear();
@@ -59,7 +59,7 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
     }
 
     /// <param name="how">What the member did, such as <c>left</c>.</param>
-    /// <param name="had">Nobody reads these now.</param>
+    /// <param name="had">The partitions that the member owned.</param>
     public void Left(MemberName member, string how, IReadOnlyList<TopicPartition> had)
     {
         var cause = $"{member} {how}";
@@ -70,11 +70,11 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
     public void FellSilent(MemberName member, TimeSpan silence, IReadOnlyList<TopicPartition> had) =>
         Left(member, $"was silent for {EventTrail.Seconds(silence)}; its last heartbeat came from {member.Address}", had);
 
-    /// <summary>A static member is away, and keeps what it has until its session ends.</summary>
+    /// <summary>A static member left temporarily, and keeps its partitions until its session expires.</summary>
     public void Paused(MemberName member, string how, IReadOnlyList<TopicPartition> kept) => Add(
         EventKinds.MemberLeft, kept.Count > 0 ? $"{_name} keeps {Partitions} for {member}" : $"{_name} waits for {member}", $"it {how}, and is a static member", member, kept);
 
-    /// <summary>Somebody has come with the instance id of a static member, and has what that had.</summary>
+    /// <summary>A client joined with a static member's instance ID, and took over its partitions.</summary>
     public void Replaced(MemberName former, MemberName member, IReadOnlyList<TopicPartition> had) => Add(
         EventKinds.Fence,
         had.Count > 0 ? $"{_name} fenced {former} at {former.Address}, which had {Partitions}" : $"{_name} fenced {former} at {former.Address}",
@@ -82,7 +82,7 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
         former,
         had);
 
-    /// <summary>A static member that had said that it is away is there again.</summary>
+    /// <summary>A static member rejoined after leaving temporarily.</summary>
     public void Returned(MemberName member, IReadOnlyList<TopicPartition> kept) => Add(
         EventKinds.MemberJoined,
         kept.Count > 0 ? $"{member} has {Partitions} of {_name} again" : $"{member} is in {_name} again",
@@ -92,7 +92,7 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
 
     public void Rebalancing() => Add(EventKinds.Rebalance, $"{_name} began a rebalance", Cause);
 
-    /// <summary>Nothing, where the member has what it had.</summary>
+    /// <summary>Records nothing if the assignment is unchanged.</summary>
     public void Reassigned(MemberName member, IReadOnlyList<TopicPartition> before, IReadOnlyList<TopicPartition> after, string cause)
     {
         if (before.Except(after).ToArray() is [_, ..] taken)
@@ -106,7 +106,7 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
         }
     }
 
-    /// <param name="partition">That keeps the group.</param>
+    /// <param name="partition">The partition that stores the group.</param>
     public void TakenOver(TopicPartition partition) => trail.Add(
         new CausalEvent(EventKinds.Coordinator, $"node {trail.Node} coordinates {_name} from now on", $"it became the leader of {partition}, which stores the group")
         {

@@ -26,15 +26,15 @@ internal sealed class GroupMember(string id, JoinGroup join)
 
     public ImmutableArray<GroupProtocol> Protocols { get; private set; } = join.Protocols;
 
-    /// <summary>The member id that a static member had before it came back; null: it has not.</summary>
+    /// <summary>A static member's ID before it rejoined, or null.</summary>
     public string? FormerId { get; init; }
 
-    /// <summary>As leader, it can be told to leave the assignment as it is.</summary>
+    /// <summary>Whether the client supports SkipAssignment (KIP-814).</summary>
     public bool CanSkipAssignment { get; } = join.CanSkipAssignment;
 
     public byte[] Assignment { get; set; } = [];
 
-    /// <summary>Milliseconds of the group's clock after which the member is taken for dead.</summary>
+    /// <summary>The session deadline, in monotonic milliseconds.</summary>
     public long ExpiresAt { get; set; }
 
     /// <summary>The join that waits for the others; null when none does.</summary>
@@ -62,7 +62,7 @@ internal sealed class GroupMember(string id, JoinGroup join)
         Protocols.Length == other.Length
         && Protocols.Zip(other).All(pair => pair.First.Name == pair.Second.Name && pair.First.Metadata.AsSpan().SequenceEqual(pair.Second.Metadata));
 
-    /// <summary>Whether it joins again for the topics that it has read so far.</summary>
+    /// <summary>Whether the member rejoins with the same subscription.</summary>
     public bool ReadsTheSame(JoinGroup again) =>
         Protocols.IsEmpty || ConsumerSubscription.IsSame(again.ProtocolType, Protocols[0].Metadata, again.Protocols[0].Metadata);
 

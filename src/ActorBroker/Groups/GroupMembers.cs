@@ -18,7 +18,7 @@ internal sealed class GroupMembers : IReadOnlyCollection<GroupMember>
     public GroupMember? FindStatic(string? instanceId) =>
         instanceId is not null && _staticIds.TryGetValue(instanceId, out var memberId) ? Find(memberId) : null;
 
-    /// <summary>Whether a member is who it says (KIP-345). One without an instance id is.</summary>
+    /// <summary>Checks that the instance ID, if any, belongs to the member ID (KIP-345).</summary>
     public GroupError InstanceError(string memberId, string? instanceId) =>
         instanceId is null ? GroupError.None
         : FindStatic(instanceId) is not { } known ? GroupError.UnknownMember
@@ -49,7 +49,7 @@ internal sealed class GroupMembers : IReadOnlyCollection<GroupMember>
         _staticIds.Clear();
     }
 
-    /// <summary>Each member votes for the first of its protocols that all know.</summary>
+    /// <summary>Each member votes for the first of its protocols that all members support.</summary>
     public string ChooseProtocol()
     {
         var common = _members.Values.First().Protocols.Select(protocol => protocol.Name).Where(name => _members.Values.All(member => member.Knows(name))).ToHashSet();
@@ -61,7 +61,7 @@ internal sealed class GroupMembers : IReadOnlyCollection<GroupMember>
             .First().Key;
     }
 
-    /// <summary>Topics that the members read; null: one does not say it.</summary>
+    /// <summary>The subscribed topics; null if a member's subscription cannot be parsed.</summary>
     public IReadOnlySet<string>? TopicsUnder(string protocolType, string protocol)
     {
         var topics = _members.Values.Select(member => ConsumerSubscription.TopicsOf(protocolType, member.MetadataOf(protocol))).ToArray();

@@ -15,7 +15,7 @@ public interface IGroupCommand
     string GroupId { get; }
 }
 
-/// <summary>Why a group command did nothing. Named as the protocol names them.</summary>
+/// <summary>The errors of group commands, named after Kafka's error codes.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum GroupError
 {
@@ -40,18 +40,18 @@ public enum GroupError
     SubscribedToTopic,
     UnknownPartition,
 
-    /// <summary>The coordinator cannot carry it out, now or later: its log says why.</summary>
+    /// <summary>The command failed permanently; the node's log has the cause.</summary>
     Failed,
 
-    /// <summary>The transaction that positions were to be committed in is not open, or not for this producer.</summary>
+    /// <summary>The transaction of the offset commit is not open for this producer.</summary>
     InvalidTransaction,
     ProducerFenced,
     UnknownTransactionalId,
 
-    /// <summary>From here on of the new consumer protocol: the member is in another epoch, and has to join again.</summary>
+    /// <summary>The member epoch is wrong, and the member must rejoin. This and the following errors belong to KIP-848.</summary>
     FencedEpoch,
 
-    /// <summary>The member commits or asks in an epoch that is not its own any more: it has to say again that it is alive first.</summary>
+    /// <summary>An offset commit or fetch has a stale member epoch. The member must send a heartbeat first.</summary>
     StaleEpoch,
 
     /// <summary>A live member has the instance id.</summary>
@@ -60,13 +60,13 @@ public enum GroupError
     InvalidPattern,
 }
 
-/// <summary>Command to <see cref="GroupsActor"/> and its coordinators: forget positions, and groups, whose time is over. Not answered.</summary>
+/// <summary>Command to <see cref="GroupsActor"/> and its coordinators: delete expired offsets and groups. No reply.</summary>
 internal sealed record ExpireOffsets;
 
-/// <summary>Command to <see cref="GroupsActor"/>: coordinate all groups that this node is to, also those of which nobody is heard. Not answered.</summary>
+/// <summary>Command to <see cref="GroupsActor"/>: start the coordinators of all partitions that this node leads. No reply.</summary>
 internal sealed record CoordinateAll;
 
-/// <summary>A way to share out partitions that a member knows, with what it says about itself under it.</summary>
+/// <summary>An assignment protocol that a member supports, with the member's metadata for it.</summary>
 /// <param name="Metadata">Opaque to the coordinator.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupProtocol(string Name, byte[] Metadata);
@@ -90,7 +90,7 @@ public sealed record JoinGroup(
     bool MustKnowMemberId,
     bool CanSkipAssignment = false) : IGroupCommand
 {
-    /// <summary>Why, in the client's words (KIP-800); null: it does not say.</summary>
+    /// <summary>The client's reason for joining (KIP-800), or null.</summary>
     public string? Reason { get; init; }
 }
 
@@ -100,7 +100,7 @@ public sealed record JoinedMember(string MemberId, string? InstanceId, byte[] Me
 
 /// <summary>Reply to <see cref="JoinGroup"/>.</summary>
 /// <param name="Members">All members for the leader, nothing for the others.</param>
-/// <param name="SkipAssignment">The assignment stays: the leader has none to hand in (KIP-814).</param>
+/// <param name="SkipAssignment">The leader must not compute a new assignment (KIP-814).</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record JoinedGroup(
     RequestId Id,
@@ -116,7 +116,7 @@ public sealed record JoinedGroup(
     public static JoinedGroup Refused(RequestId id, GroupError error, string memberId) => new(id, error, -1, null, null, "", memberId, []);
 }
 
-/// <summary>Command: hand in (leader) and get the assignment of this generation. Answered by <see cref="SyncedGroup"/>.</summary>
+/// <summary>Command: get this generation's assignment, which the leader submits. Answered by <see cref="SyncedGroup"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SyncGroup(
     RequestId Id,
@@ -135,20 +135,20 @@ public sealed record SyncedGroup(RequestId Id, GroupError Error, string? Protoco
     public static SyncedGroup Refused(RequestId id, GroupError error) => new(id, error, null, null, []);
 }
 
-/// <summary>Command: I am alive. Answered by <see cref="GroupAnswered"/>.</summary>
+/// <summary>Command: a classic member's heartbeat. Answered by <see cref="GroupAnswered"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupHeartbeat(RequestId Id, string GroupId, int Generation, string MemberId, string? InstanceId) : IGroupCommand
 {
-    /// <summary>Address and port that it comes from; null: not known.</summary>
+    /// <summary>The client's address and port; null if unknown.</summary>
     public string? ClientHost { get; init; }
 }
 
-/// <summary>Reply where there is nothing to tell but success or not.</summary>
+/// <summary>A reply that has only an error code.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupAnswered(RequestId Id, GroupError Error) : IReply;
 
 /// <summary>A member that leaves; a static one may be named by its instance id alone.</summary>
-/// <param name="Reason">Why, in the client's words (KIP-800); null: it does not say.</param>
+/// <param name="Reason">The client's reason for leaving (KIP-800), or null.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeavingMember(string MemberId, string? InstanceId, string? Reason = null);
 
@@ -160,17 +160,16 @@ public sealed record LeaveGroup(RequestId Id, string GroupId, ImmutableArray<Lea
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeftGroup(RequestId Id, GroupError Error, ImmutableArray<GroupError> Members) : IReply;
 
-/// <summary>A position that a consumer keeps.</summary>
-/// <param name="Epoch">Of the record before it; <see cref="LeaderEpoch.None"/>: unknown.</param>
+/// <summary>A group's committed offset for one partition.</summary>
+/// <param name="Epoch">The leader epoch of the last consumed record, or <see cref="LeaderEpoch.None"/>.</param>
 /// <param name="CommittedAt">Milliseconds since 1970, UTC.</param>
-/// <param name="ExpiresAt">In the same, where the client has said how long to keep it; −1: the broker decides.</param>
-/// <param name="TopicId">Of the topic that it was committed for: one that is made anew under the same name is another. The coordinator sets
-/// it.</param>
+/// <param name="ExpiresAt">The expiry time that the client requested, in the same unit; −1 for the broker's retention.</param>
+/// <param name="TopicId">Set by the coordinator, so that the offset does not apply to a recreated topic.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommittedOffset(
     Offset Offset, LeaderEpoch Epoch, string Metadata, long CommittedAt, long ExpiresAt = -1, Guid TopicId = default)
 {
-    /// <param name="topic">The one that has the name now; null: none has.</param>
+    /// <param name="topic">The current topic with that name, or null.</param>
     public bool BelongsTo(TopicImage? topic) => topic?.Id == TopicId;
 
     /// <summary>A version of the metadata that had the topic; 0 in records of earlier releases.</summary>
@@ -180,7 +179,7 @@ public sealed record CommittedOffset(
     internal bool IsAheadOf(ClusterImage image) => MetadataVersion > image.Version;
 }
 
-/// <summary>Command: keep these positions. Answered by <see cref="OffsetsCommitted"/> once they are stored.</summary>
+/// <summary>Command: commit these offsets. Answered by <see cref="OffsetsCommitted"/> once they are stored.</summary>
 /// <param name="Generation">−1: not a member (a consumer without a group protocol, or a tool).</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommitOffsets(
@@ -191,10 +190,10 @@ public sealed record CommitOffsets(
     string? InstanceId,
     ImmutableArray<(TopicPartition Partition, CommittedOffset Offset)> Offsets) : IGroupCommand
 {
-    /// <summary>They count when it is committed; null: at once.</summary>
+    /// <summary>The transaction whose commit applies the offsets; null applies them at once.</summary>
     public BatchTransaction? Transaction { get; init; }
 
-    /// <summary>Producers that know only the older form of transactions do not say for which member they commit. Their transactional id keeps others out.</summary>
+    /// <summary>Producers from before KIP-447 send no member information, and are fenced only by their transactional ID.</summary>
     public bool IsOfOlderProducer => Transaction is not null && this is { Generation: < 0, MemberId: "", InstanceId: null };
 }
 
@@ -202,35 +201,35 @@ public sealed record CommitOffsets(
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OffsetsCommitted(RequestId Id, ImmutableArray<GroupError> Outcomes) : IReply;
 
-/// <summary>Command: tell the group's positions. Answered by <see cref="OffsetsFetched"/>.</summary>
-/// <param name="Partitions">Null: all there are.</param>
-/// <param name="MemberId">Empty: not a member, or one that does not say who it is.</param>
-/// <param name="MemberEpoch">Of a member of the new protocol; −1: it does not say.</param>
+/// <summary>Command: fetch the group's committed offsets. Answered by <see cref="OffsetsFetched"/>.</summary>
+/// <param name="Partitions">Null for all partitions.</param>
+/// <param name="MemberId">Empty if the request has no member ID.</param>
+/// <param name="MemberEpoch">The epoch of a member of the new protocol, or −1.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FetchOffsets(
     RequestId Id, string GroupId, ImmutableArray<TopicPartition>? Partitions, string MemberId = "", int MemberEpoch = -1) : IGroupCommand
 {
-    /// <summary>Positions that a transaction is about to change are refused, and not told as they were before (KIP-447).</summary>
+    /// <summary>Reports offsets with a pending transactional commit as unstable (KIP-447).</summary>
     public bool IsStable { get; init; }
 }
 
-/// <summary>Reply to <see cref="FetchOffsets"/>; a partition without a position has a null one.</summary>
+/// <summary>Reply to <see cref="FetchOffsets"/>. The offset is null for a partition without a committed offset.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OffsetsFetched(RequestId Id, GroupError Error, ImmutableArray<(TopicPartition Partition, CommittedOffset? Offset)> Offsets) : IReply
 {
-    /// <summary>A transaction is about to change them.</summary>
+    /// <summary>The partitions with a pending transactional commit.</summary>
     public ImmutableHashSet<TopicPartition> Unstable { get; init; } = [];
 }
 
-/// <summary>Command: forget positions of partitions that nobody is subscribed to. Answered by <see cref="OffsetsCommitted"/>.</summary>
+/// <summary>Command: delete the committed offsets of partitions that no member is subscribed to. Answered by <see cref="OffsetsCommitted"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteOffsets(RequestId Id, string GroupId, ImmutableArray<TopicPartition> Partitions) : IGroupCommand;
 
-/// <summary>Command: forget a group without members. Answered by <see cref="GroupAnswered"/>.</summary>
+/// <summary>Command: delete an empty group. Answered by <see cref="GroupAnswered"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteGroup(RequestId Id, string GroupId) : IGroupCommand;
 
-/// <summary>Command: tell all about a group. Answered by <see cref="GroupDescribed"/>.</summary>
+/// <summary>Command: describe a group. Answered by <see cref="GroupDescribed"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DescribeGroup(RequestId Id, string GroupId) : IGroupCommand;
 
@@ -243,7 +242,7 @@ public sealed record DescribedMember(string MemberId, string? InstanceId, string
 public sealed record GroupDescribed(
     RequestId Id, GroupError Error, string State, string ProtocolType, string ProtocolName, ImmutableArray<DescribedMember> Members) : IReply;
 
-/// <summary>Command to <see cref="GroupsActor"/>: tell which groups there are. Answered by <see cref="GroupsListed"/>.</summary>
+/// <summary>Command to <see cref="GroupsActor"/>: list the groups on this node. Answered by <see cref="GroupsListed"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ListGroups(RequestId Id);
 

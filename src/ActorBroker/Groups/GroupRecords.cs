@@ -9,8 +9,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Groups;
 
 /// <summary>The records of <c>__consumer_offsets</c>, in Kafka's formats: int16 version, then the body; a null value deletes the key.
-/// Key version 1: a committed offset; key version 2: a group; 3 to 8: see <see cref="ConsumerGroupRecords"/>. An offset's time limit is kept in a tagged field of our own, which others pass over:
-/// Kafka's version for it has no place for the topic's id.</summary>
+/// Key version 1 is a committed offset, 2 a classic group; for 3 to 8 see <see cref="ConsumerGroupRecords"/>. An offset's expiry time is a custom tagged field, because the Kafka version that has this field lacks the topic ID.</summary>
 internal static class GroupRecords
 {
     private const short OffsetKeyVersion = 1;
@@ -73,9 +72,9 @@ internal static class GroupRecords
         .Concat(table.Offsets.Where(each => !table.PendingOf(each.Group).Contains(each.Partition))
             .Select(each => (OffsetKey(each.Group, each.Partition), OffsetValue(each.Offset))));
 
-    /// <summary>Reads one record into the store. Records of kinds that are not known are left alone.</summary>
-    /// <param name="transaction">Id of the producer in whose transaction it was written; null: in none.</param>
-    /// <returns>False when the record's bytes are not what its version says.</returns>
+    /// <summary>Applies one record to the table. Ignores unknown record types.</summary>
+    /// <param name="transaction">The producer ID of a transactional record, or null.</param>
+    /// <returns>False if the record cannot be decoded.</returns>
     public static bool Apply(GroupTable store, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte>? value, long? transaction = null)
     {
         if (key.Length < sizeof(short))
@@ -153,7 +152,7 @@ internal static class GroupRecords
             return false;
         }
 
-        // The later record tells what the group has become.
+        // The later record determines the group's protocol.
         store.Consumers.Forget(group);
         store.Group(group).Restore(
             stored.Generation,

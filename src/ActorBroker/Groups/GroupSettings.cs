@@ -18,10 +18,10 @@ public sealed record GroupSettings(
     TimeSpan OffsetsRetentionCheckInterval,
     ConsumerGroupSettings Consumers)
 {
-    /// <summary>Makes the ids of members.</summary>
+    /// <summary>Generates member IDs.</summary>
     internal Func<Guid> NewId { get; init; } = Guid.NewGuid;
 
-    /// <summary>Where coordinators show what they know.</summary>
+    /// <summary>Where coordinators publish their committed offsets.</summary>
     internal CommittedPositions Positions { get; init; } = new();
 
     /// <summary>Null: no history is kept.</summary>

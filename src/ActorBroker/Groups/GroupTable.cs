@@ -7,7 +7,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Groups;
 
-/// <summary>The groups and positions of one partition of <c>__consumer_offsets</c>.</summary>
+/// <summary>The groups and committed offsets of one partition of <c>__consumer_offsets</c>.</summary>
 /// <remarks>Owner: the partition's coordinator. <see cref="Shown"/> may be read from any thread.</remarks>
 internal sealed class GroupTable(GroupSettings settings)
 {
@@ -16,12 +16,12 @@ internal sealed class GroupTable(GroupSettings settings)
     private readonly Dictionary<string, int> _commits = [];
     private readonly PendingOffsets _pending = new();
 
-    /// <summary>As <see cref="_offsets"/>, which keep their order: what is stored and answered has the same one each time.</summary>
+    /// <summary>A thread-safe copy of <see cref="_offsets"/>, which is kept because its order is deterministic.</summary>
     private readonly ConcurrentDictionary<(string Group, TopicPartition Partition), CommittedOffset> _shown = new();
 
     public IEnumerable<Group> Groups => _groups.Values;
 
-    /// <summary>Those of the new protocol; the others are of the classic one. A group is in one of both.</summary>
+    /// <summary>The groups of the new protocol. A group is either here or among the classic groups.</summary>
     public ConsumerGroupTable Consumers { get; } = new(settings);
 
     /// <summary>Not in <see cref="Ids"/>: they never expire. A name belongs to one type of group.</summary>
@@ -34,7 +34,7 @@ internal sealed class GroupTable(GroupSettings settings)
     public IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> Shown =>
         _shown.Select(offset => (offset.Key.Group, offset.Key.Partition, offset.Value));
 
-    /// <summary>Ids of groups that have members or positions, or had them lately.</summary>
+    /// <summary>The IDs of groups that have members or offsets, or had them recently.</summary>
     public IEnumerable<string> Ids => _groups.Keys.Union(Consumers.Ids).Union(_offsets.Keys).Union(_pending.Groups);
 
     /// <summary>The group; a new and empty one when it is not known.</summary>
@@ -59,8 +59,7 @@ internal sealed class GroupTable(GroupSettings settings)
     public IReadOnlyDictionary<TopicPartition, CommittedOffset> OffsetsOf(string group) =>
         _offsets.TryGetValue(group, out var offsets) ? offsets : new Dictionary<TopicPartition, CommittedOffset>();
 
-    /// <summary>Positions of the group are being stored: until <see cref="EndCommit"/> nothing of it expires, as what is new may already stand in
-    /// the log before what would delete it.</summary>
+    /// <summary>Suspends the group's expiry until <see cref="EndCommit"/>, because a tombstone could follow the new offsets in the log and delete them.</summary>
     public void BeginCommit(string group) => _commits[group] = _commits.GetValueOrDefault(group) + 1;
 
     public void EndCommit(string group)
@@ -71,7 +70,7 @@ internal sealed class GroupTable(GroupSettings settings)
         }
     }
 
-    /// <param name="transaction">Id of the producer in whose transaction it was committed; null: in none.</param>
+    /// <param name="transaction">The producer ID of a transactional commit, or null.</param>
     public void Set(string group, TopicPartition partition, CommittedOffset offset, long? transaction = null)
     {
         if (transaction is { } producer)
@@ -95,7 +94,7 @@ internal sealed class GroupTable(GroupSettings settings)
         _shown[(group, partition)] = offset;
     }
 
-    /// <summary>What was committed in the producer's transaction counts, or is forgotten.</summary>
+    /// <summary>Applies or discards the offsets of the producer's transaction.</summary>
     public void EndTransaction(long producer, bool isCommitted) => _pending.End(producer, isCommitted, Keep);
 
     /// <summary>Partitions whose committed offset an open transaction may change.</summary>
@@ -113,8 +112,8 @@ internal sealed class GroupTable(GroupSettings settings)
 
     public void ForgetGroup(string group) => _groups.Remove(group);
 
-    /// <summary>Positions from before they carried their topic's id get that of the topic which has the name now.</summary>
-    /// <returns>True when there were any: they are to be stored again, before another topic gets the name.</returns>
+    /// <summary>Gives offsets that were stored without a topic ID the ID of the current topic with that name.</summary>
+    /// <returns>Whether any changed. They must be rewritten before the topic can be recreated.</returns>
     public bool Adopt(ClusterImage image)
     {
         var orphans = Offsets.Where(each => each.Offset.TopicId == Guid.Empty && image.Topic(each.Partition.Topic) is not null).ToArray();
@@ -126,8 +125,7 @@ internal sealed class GroupTable(GroupSettings settings)
         return orphans.Length > 0;
     }
 
-    /// <summary>What may be forgotten: positions in topics that are gone, positions whose time is over, and groups without members that have no
-    /// position left. A consumer that never commits leaves such a group behind each time it runs.</summary>
+    /// <summary>Finds offsets of deleted topics, expired offsets, and empty groups without offsets. A consumer that never commits leaves such a group behind on each run.</summary>
     /// <param name="now">Milliseconds since 1970, UTC.</param>
     public IEnumerable<(string Group, ImmutableArray<TopicPartition> Positions, bool AlsoGroup)> Expired(ClusterImage image, long now)
     {
@@ -146,8 +144,7 @@ internal sealed class GroupTable(GroupSettings settings)
         }
     }
 
-    /// <summary>KIP-211: nothing expires that somebody reads. The time counts from when the last member left; where there never was one, or
-    /// those that are there read other topics, from the commit.</summary>
+    /// <summary>KIP-211: offsets of subscribed topics never expire. Retention counts from when the group became empty, or from the commit for standalone consumers and unsubscribed topics.</summary>
     private IEnumerable<TopicPartition> ExpiredOf(string id, Group? group, IReadOnlyDictionary<TopicPartition, CommittedOffset> offsets, long now)
     {
         var idleSince = 0L;

@@ -7,7 +7,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Groups;
 
-/// <summary>Knows which node coordinates a group, and sends each command to the coordinator of its group, where this node is the one.</summary>
+/// <summary>Finds the coordinator of a group, and routes group commands to the coordinators on this node.</summary>
 internal sealed class GroupsActor : CoordinatorsActor
 {
     private readonly GroupSettings _settings;
@@ -86,5 +86,5 @@ internal sealed class GroupsActor : CoordinatorsActor
     }
 }
 
-/// <summary>Reply: the command was not looked at.</summary>
+/// <summary>Reply: the command was rejected.</summary>
 internal sealed record GroupRefused(RequestId Id, GroupError Error) : IReply;

@@ -1,11 +1,11 @@
 namespace ActorBroker.Groups;
 
-/// <summary>Who may join a <see cref="Group"/>.</summary>
+/// <summary>Validates requests to join a <see cref="Group"/>.</summary>
 internal static class JoinRules
 {
-    /// <param name="pending">Ids that were given to clients who have yet to join with them.</param>
-    /// <param name="protocolType">Of the group.</param>
-    /// <returns>Null: it may.</returns>
+    /// <param name="pending">Member IDs that were issued to clients that have not yet rejoined with them.</param>
+    /// <param name="protocolType">The group's protocol type.</param>
+    /// <returns>Null if the member may join.</returns>
     public static GroupError? Refusal(JoinGroup join, GroupMembers members, ICollection<string> pending, string protocolType, GroupSettings settings)
     {
         if (join.SessionTimeout < settings.SessionTimeoutMin || join.SessionTimeout > settings.SessionTimeoutMax)

@@ -11,7 +11,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Restore;
 
-/// <summary>What snapshots and restores use of their node. Safe from any thread.</summary>
+/// <summary>The node services that snapshots and restores use. Thread-safe.</summary>
 /// <param name="AuditTopic">Created by the node itself, so an empty cluster may have it.</param>
 internal sealed record BucketContext(
     NodeId Node,

@@ -5,14 +5,14 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>What consumers of the classic protocol tell each other through the broker: here it takes part.</summary>
+/// <summary>Reads and writes the subscriptions and assignments of the classic consumer protocol.</summary>
 internal static class ClassicBlobs
 {
     /// <summary>Every later version begins with the fields of this one.</summary>
     private const short NewestVersion = 3;
 
-    /// <summary>What a member reads and has.</summary>
-    /// <returns>Null when the bytes are no subscription.</returns>
+    /// <summary>Reads a member's subscription and owned partitions.</summary>
+    /// <returns>Null if the bytes are not a subscription.</returns>
     public static (Subscription Subscription, PartitionSet Owned, string? RackId)? ReadSubscription(byte[] metadata, ClusterImage image)
     {
         var reader = Body(metadata, out var version);
@@ -21,7 +21,7 @@ internal static class ClassicBlobs
             : (Subscription.To(read.Topics), Identified(read.OwnedPartitions.Select(topic => (topic.Topic, topic.Partitions)), image), read.RackId);
     }
 
-    /// <returns>Null when the bytes are no assignment. No bytes are one of nothing.</returns>
+    /// <returns>Null if the bytes are not an assignment. Zero bytes are an empty assignment.</returns>
     public static PartitionSet? ReadAssignment(byte[] assignment, ClusterImage image)
     {
         if (assignment.Length == 0)
@@ -34,7 +34,7 @@ internal static class ClassicBlobs
         return reader.Error != WireError.None ? null : Identified(read.AssignedPartitions.Select(topic => (topic.Topic, topic.Partitions)), image);
     }
 
-    /// <param name="metadata">Of the member, which understands what it writes itself; null: all is understood.</param>
+    /// <param name="metadata">The member's subscription, whose version is used; null uses the newest version.</param>
     public static byte[] WriteAssignment(PartitionSet assigned, IReadOnlyDictionary<Guid, string> names, byte[]? metadata = null)
     {
         var version = NewestVersion;

@@ -4,9 +4,8 @@ using Akka.Actor;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Serves those members of a <see cref="ConsumerGroup"/> that speak the classic protocol, while a group's consumers are changed one after the other. A
-/// generation is an epoch for them; nobody leads; and they are told to rejoin whenever there is something to give up or to get.</summary>
-/// <remarks>No state: all is in the group. Owner: the keeper of the groups.</remarks>
+/// <summary>Serves the classic-protocol members of a <see cref="ConsumerGroup"/> during a rolling migration. Their generation is the member epoch, the group has no leader, and they must rejoin to revoke or receive partitions.</summary>
+/// <remarks>Stateless. Owner: the consumer group manager.</remarks>
 internal sealed class ClassicMembers(GroupSettings settings)
 {
     public void Join(ConsumerGroup group, JoinGroup command, IActorRef client, ClusterImage image, ITopicView topics, long now)
@@ -59,7 +58,7 @@ internal sealed class ClassicMembers(GroupSettings settings)
             ClassicBlobs.WriteAssignment(member.Assigned, group.TopicNames, protocol.Metadata))));
     }
 
-    /// <summary>A member that is told to rejoin has as long for it as for giving partitions up.</summary>
+    /// <summary>A member that has to rejoin must do so within its rebalance timeout.</summary>
     public static void Heartbeat(ConsumerGroup group, GroupHeartbeat command, IActorRef client, long now)
     {
         var error = MemberError(group, command.MemberId, command.InstanceId, command.Generation);
@@ -80,7 +79,7 @@ internal sealed class ClassicMembers(GroupSettings settings)
     public static void Leave(ConsumerGroup group, LeaveGroup command, IActorRef client, long now) =>
         group.Outbox.Add((client, new LeftGroup(command.Id, GroupError.None, [.. command.Members.Select(member => Leave(group, member, now))])));
 
-    /// <summary>The group as DescribeGroups tells it.</summary>
+    /// <summary>The group as DescribeGroups reports it.</summary>
     public static GroupDescribed Describe(ConsumerGroup group, RequestId id)
     {
         var state = group.State switch
@@ -127,7 +126,7 @@ internal sealed class ClassicMembers(GroupSettings settings)
             return GroupError.InconsistentProtocol;
         }
 
-        // When the last member of the new protocol is gone, the others have to have a way to share out in common.
+        // The classic members need a common assignor for when the last member of the new protocol leaves.
         var others = group.Members.Where(member => member.Id != join.MemberId).Select(member => member.Profile.Classic).OfType<ClassicProfile>().ToArray();
         if (!join.Protocols.Any(protocol => others.All(other => other.Knows(protocol.Name))))
         {

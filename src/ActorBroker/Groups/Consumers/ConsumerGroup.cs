@@ -9,9 +9,7 @@ namespace ActorBroker.Groups.Consumers;
 /// One group of the new consumer protocol (KIP-848), as a state machine without clock, disk or actors: heartbeats, topics and the
 /// time come in, replies go to <see cref="Outbox"/>, and what is to be stored before they are sent to <see cref="Unsaved"/>.
 /// </summary>
-/// <remarks>Three epochs: the group's rises with each change of members, subscriptions and topics; the target's is the one that partitions were shared out
-/// for last; a member's is the target that it has reached. Each member is led to its target alone: it gives up what it is not to have, and gets what
-/// nobody else has any more. The others read on. Owner and only caller: the group's coordinator. Times are milliseconds of its clock.</remarks>
+/// <remarks>The group epoch is bumped by each change of members, subscriptions or topics. The target epoch is the group epoch of the last assignment. A member's epoch is the target epoch that it has reached. Members reconcile independently: each revokes its excess partitions, then receives those that others have released. Owner: the group's coordinator. Times are monotonic milliseconds.</remarks>
 internal sealed class ConsumerGroup(string id, GroupSettings settings)
 {
     private readonly Dictionary<string, ConsumerMember> _members = [];
@@ -19,10 +17,10 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     private readonly Subscriptions _subscriptions = new();
     private readonly PartitionHolders _holders = new();
 
-    /// <summary>Names of the topics that the members read before: they give up partitions of these later.</summary>
+    /// <summary>The previously subscribed topics, needed to name partitions that are revoked later.</summary>
     private ImmutableArray<TopicShape> _formerTopics = [];
 
-    /// <summary>Null: this coordinator has not assigned the group's partitions for a member's request yet.</summary>
+    /// <summary>Null until this coordinator computes an assignment for a member's request.</summary>
     private long? _assignedAt;
 
     public string Id { get; } = id;
@@ -31,22 +29,22 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
 
     public int TargetEpoch { get; private set; }
 
-    /// <summary>The topics that the members read, as they were when they were last looked at.</summary>
+    /// <summary>The subscribed topics as of the last assignment.</summary>
     public ImmutableArray<TopicShape> Topics { get; private set; } = [];
 
     public IReadOnlyDictionary<Guid, string> TopicNames => Topics.DistinctBy(topic => topic.Id).ToDictionary(topic => topic.Id, topic => topic.Name);
 
-    /// <summary>Their names; none when nobody is in the group.</summary>
+    /// <summary>The names of the subscribed topics; empty if the group has no members.</summary>
     public ImmutableHashSet<string> SubscribedTopics => _members.Count == 0 ? [] : [.. Topics.Select(topic => topic.Name)];
 
     public IReadOnlyCollection<ConsumerMember> Members => _members.Values;
 
-    /// <summary>When the last member left, in milliseconds of the wall clock, which the group does not know: its owner sets it. Null: not known.</summary>
+    /// <summary>When the last member left, in wall-clock milliseconds; null if unknown. Set by the coordinator.</summary>
     public long? EmptySince { get; set; }
 
     public IEnumerable<string> Patterns => _subscriptions.Patterns;
 
-    /// <summary>Nobody in it speaks the new protocol any more.</summary>
+    /// <summary>Whether all members use the classic protocol.</summary>
     public bool IsClassic => _members.Count > 0 && _members.Values.All(member => member.Profile.Classic is not null);
 
     /// <summary>Replies to be sent by the owner, once all that is unsaved is stored.</summary>
@@ -61,7 +59,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         : _members.Values.All(member => member.HasReached(TargetEpoch)) ? "Stable"
         : "Reconciling";
 
-    /// <summary>The way to share out that most members want.</summary>
+    /// <summary>The assignor that most members prefer.</summary>
     public string Assignor => _members.Values
         .Select(member => member.Profile.Assignor)
         .OfType<string>()
@@ -70,7 +68,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         .ThenBy(votes => votes.Key, StringComparer.Ordinal)
         .FirstOrDefault()?.Key ?? settings.Consumers.Assignors[0];
 
-    /// <summary>Null: none is kept.</summary>
+    /// <summary>Null if history is disabled.</summary>
     public GroupHistory? History => field ??= settings.Events is { } trail ? new GroupHistory(Id, trail, () => Epoch) : null;
 
     private ConsumerGroupSettings Timing => settings.ConsumersOf(Id);
@@ -119,8 +117,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }));
     }
 
-    /// <summary>A member says who it is, new or not: it gets its place, and comes as near to its target as it can.</summary>
-    /// <param name="owned">Partitions that it has; null: it does not say.</param>
+    /// <summary>Adds or updates a member, and reconciles it towards its target assignment.</summary>
+    /// <param name="owned">The partitions that it owns; null if not reported.</param>
     public ConsumerMember Update(string memberId, MemberProfile profile, PartitionSet? owned, ITopicView topics, long now)
     {
         var member = Find(memberId) ?? (FindStatic(profile.InstanceId) is { } former ? Replace(former, memberId, profile) : Add(memberId));
@@ -156,30 +154,30 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         return member;
     }
 
-    /// <summary>It was heard of: its session begins anew.</summary>
+    /// <summary>Renews the member's session.</summary>
     public void KeepAlive(ConsumerMember member, long now)
     {
         member.ExpiresAt = now + (long)SessionOf(member).TotalMilliseconds;
         member.LostUntil = long.MaxValue;
     }
 
-    /// <summary>Whether a commit by this member is in order. Nobody but members commits while there are any.</summary>
+    /// <summary>Validates an offset commit. Only members may commit while the group has any.</summary>
     public GroupError CheckCommit(CommitOffsets commit) =>
         commit.IsOfOlderProducer || (commit.Generation < 0 && _members.Count == 0)
             ? GroupError.None
             : CheckEpoch(commit.MemberId, commit.Generation) is var error && error == GroupError.StaleEpoch && commit.Transaction is not null
-                ? GroupError.IllegalGeneration    // all that producers know
+                ? GroupError.IllegalGeneration    // producers do not know the stale epoch error
                 : error;
 
-    /// <summary>Whether who asks for positions is who it says, if it says so.</summary>
+    /// <summary>Validates the member ID and epoch of an offset fetch, if it has them.</summary>
     public GroupError CheckFetch(FetchOffsets fetch) => fetch is { MemberId: "", MemberEpoch: < 0 } ? GroupError.None : CheckEpoch(fetch.MemberId, fetch.MemberEpoch);
 
-    /// <summary>Whether a member has something to give up or to get.</summary>
+    /// <summary>Whether a member has a new epoch to reach, or partitions to revoke or receive.</summary>
     public bool HasNewsFor(ConsumerMember member) =>
         member.Epoch < Epoch || member.State == MemberState.Unrevoked
         || (member.State == MemberState.Unreleased && member.Target.Without(member.Assigned).Any(partition => _holders.IsFree(partition, member.Id)));
 
-    /// <summary>Topics came, went or grew, a pattern was compared with them, or rights have changed.</summary>
+    /// <summary>Re-resolves the subscriptions after a change of topics, pattern matches or ACLs.</summary>
     public void Refresh(ITopicView topics)
     {
         if (_members.Count > 0 && _subscriptions.Resolve(topics) is var resolved && (!ShapesOf(resolved).SequenceEqual(Topics) || _subscriptions.HaveOtherRights(resolved)))
@@ -193,7 +191,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>Members that fell silent leave, and those that do not give up in time what they are to. Who has lost its connection leaves as if it had said so: a static one for a while.</summary>
+    /// <summary>Removes members whose session or rebalance timeout has expired. A disconnected member is treated as having left; a static one temporarily.</summary>
     public void Tick(long now)
     {
         List<ConsumerMember>? dead = null;
@@ -223,8 +221,8 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }
     }
 
-    /// <param name="isForAWhile">If it is static, it is expected back until its session ends, and has what it had.</param>
-    /// <param name="how">What it did, for the history.</param>
+    /// <param name="isForAWhile">A static member keeps its partitions until its session expires.</param>
+    /// <param name="how">The reason, for the history.</param>
     public void Leave(ConsumerMember member, bool isForAWhile, long now, string how = "left")
     {
         if (!isForAWhile || member.Profile.InstanceId is null)
@@ -244,7 +242,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         Unsaved.Add(GroupRecord.Assigned, member.Id);
     }
 
-    /// <summary>What was to be stored could not be: it is to be stored again, and whoever was about to hear of it hears it later.</summary>
+    /// <summary>Marks changes as unsaved after a failed write, and resends each member's assignment with its next response.</summary>
     public void SaveAgain(ConsumerGroupChanges changes)
     {
         Unsaved.Add(changes);
@@ -254,7 +252,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>All is to be stored, whatever is.</summary>
+    /// <summary>Marks all records as unsaved.</summary>
     public void SaveAll()
     {
         SaveGroup();
@@ -266,7 +264,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>What is stored of the group itself is to be stored again.</summary>
+    /// <summary>Marks the group-level records as unsaved.</summary>
     public void SaveGroup()
     {
         Unsaved.Add(GroupRecord.Epoch);
@@ -274,7 +272,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         Unsaved.Add(GroupRecord.TargetEpoch);
     }
 
-    /// <summary>Puts back what was stored of the group itself. Null: that is not to be changed.</summary>
+    /// <summary>Restores group-level state. A null argument leaves its value unchanged.</summary>
     public void Restore(int? epoch = null, int? targetEpoch = null, ImmutableArray<TopicShape>? topics = null)
     {
         Epoch = epoch ?? Epoch;
@@ -282,12 +280,12 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         Topics = topics ?? Topics;
     }
 
-    /// <summary>The member, to put back what was stored of it: in any order, before <see cref="Resume"/>.</summary>
+    /// <summary>Finds or adds a member during replay. Its records may come in any order, before <see cref="Resume"/>.</summary>
     public ConsumerMember RestoreMember(string memberId) => Find(memberId) ?? Add(memberId);
 
     public void RestoreProfile(string memberId, MemberProfile profile) => Describe(RestoreMember(memberId), profile);
 
-    /// <summary>Its tombstone was read.</summary>
+    /// <summary>Applies a member's tombstone.</summary>
     public void Forget(string memberId)
     {
         if (Find(memberId) is { } member)
@@ -296,8 +294,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }
     }
 
-    /// <summary>The group is served from now on: members have a full session, however long it took to read what was stored. Those that end with their connection have
-    /// lost it with the coordinator before, and are on their way, or dead.</summary>
+    /// <summary>Starts serving the loaded group. Members get a full session, however long loading took. Members that are bound to a connection lost it with the previous coordinator, and must reconnect soon.</summary>
     public void Resume(long now)
     {
         foreach (var member in _members.Values.Where(member => ReferenceEquals(member.Profile, MemberProfile.Unknown)).ToArray())
@@ -380,7 +377,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         return member;
     }
 
-    /// <summary>A static member is back under a new id: all that it had is there.</summary>
+    /// <summary>Transfers a static member's state to its new member ID.</summary>
     private ConsumerMember Replace(ConsumerMember former, string memberId, MemberProfile successor)
     {
         var name = new MemberName(memberId, successor.InstanceId, successor.ClientId, successor.ClientHost);
@@ -451,7 +448,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         Unsaved.Add(GroupRecord.Epoch);
     }
 
-    /// <summary>Shares out the partitions anew.</summary>
+    /// <summary>Computes a new target assignment.</summary>
     private void Assign(ITopicView topics)
     {
         var resolved = _subscriptions.Resolve(topics);
@@ -477,7 +474,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
                 Unsaved.Add(GroupRecord.Target, member.Id);
             }
 
-            // Who is away reads nothing: others may have what is not to be its own any more.
+            // An absent static member is not consuming, so partitions outside its target are released at once.
             if (member.IsAway && !member.Assigned.IsWithin(target))
             {
                 TellReassigned(member, member.Assigned.And(target));
@@ -493,7 +490,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     private static ImmutableArray<TopicShape> ShapesOf(Dictionary<Subscription, ImmutableArray<TopicShape>> resolved) =>
         resolved.Count == 1 ? resolved.Values.First() : [.. resolved.Values.SelectMany(topics => topics).Distinct().OrderBy(topic => topic.Name, StringComparer.Ordinal)];
 
-    /// <summary>Leads a member nearer to its target. One that has reached it costs nothing.</summary>
+    /// <summary>Moves a member towards its target assignment. Cheap if it has already reached it.</summary>
     private void Reconcile(ConsumerMember member, PartitionSet? owned, long now)
     {
         if (member.HasReached(TargetEpoch) || (member.State == MemberState.Unrevoked && OwnsAnyOf(member.Revoking)))
@@ -501,7 +498,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
             return;
         }
 
-        // Having given up what it was to, it has come one epoch further, though not to the newest perhaps.
+        // A completed revocation advances the member by one epoch, which may not be the latest.
         var epoch = member.State == MemberState.Unrevoked ? member.Epoch + 1 : member.Epoch;
         var kept = member.Assigned.And(member.Target);
         var revoking = member.Assigned.Without(kept);

@@ -2,10 +2,10 @@ using System.Collections;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>The records that a group is kept in. The numbers are their keys' versions.</summary>
+/// <summary>The record types that store a group. The values are the key versions.</summary>
 internal enum GroupRecord : short
 {
-    /// <summary>The group of the classic protocol, which it was or will be.</summary>
+    /// <summary>The classic group's record, written when the group is converted.</summary>
     Classic = 2,
     Epoch = 3,
     Topics = 4,
@@ -15,7 +15,7 @@ internal enum GroupRecord : short
     Assigned = 8,
 }
 
-/// <summary>Records that are not as the group is any more, each once.</summary>
+/// <summary>The set of a group's records that must be written.</summary>
 internal sealed class ConsumerGroupChanges : IReadOnlyCollection<(GroupRecord Record, string Member)>
 {
     private HashSet<(GroupRecord Record, string Member)> _changes = [];
@@ -27,7 +27,7 @@ internal sealed class ConsumerGroupChanges : IReadOnlyCollection<(GroupRecord Re
 
     public void Add(ConsumerGroupChanges others) => _changes.UnionWith(others._changes);
 
-    /// <summary>What there is, which then is not here any more.</summary>
+    /// <summary>Returns the changes and clears this set.</summary>
     public ConsumerGroupChanges Take()
     {
         var taken = new ConsumerGroupChanges { _changes = _changes };

@@ -6,28 +6,27 @@ using Akka.Actor;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Serves the groups of the new protocol for a coordinator: brings them commands, topics and the time, stores what has changed, and then sends their
-/// replies. Of each group one change is stored at a time, with all that has come together since the one before.</summary>
-/// <remarks>Owner: the coordinator. Used once its table is read.</remarks>
+/// <summary>Serves a coordinator's KIP-848 groups: applies commands, writes the changes, and then sends the responses. Each group has one write in flight; further changes are batched into the next.</summary>
+/// <remarks>Owner: the coordinator. Used only after loading.</remarks>
 internal sealed class ConsumerGroupKeeper(
     GroupSettings settings, GroupTable table, StateLog log, GroupTransitions transitions, IClusterMetadata metadata,
     TopicPatterns patterns, Func<long> now, Func<long> wallNow)
 {
-    /// <summary>How long who has lost its connection may take to be heard through another one.</summary>
+    /// <summary>The time that a disconnected member has to reconnect.</summary>
     private const long LostPatienceMs = 1000;
     private readonly ClassicMembers _classic = new(settings);
     private readonly HashSet<string> _saving = [];
     private readonly HashSet<string> _patternsInUse = [];
 
-    /// <summary>Patterns of groups that were read, until it is known again which topics fit them: members would lose these otherwise.</summary>
+    /// <summary>Patterns of loaded groups that have not been matched yet. Assigning before that would revoke their topics.</summary>
     private readonly HashSet<string> _patternsToRestore = [];
 
-    /// <summary>Where members were heard of last that are gone with their connection.</summary>
+    /// <summary>The last connection of each member that is bound to its connection.</summary>
     private readonly Dictionary<(string Group, string Member), IActorRef> _connections = [];
     private ImmutableDictionary<string, TopicImage> _seen = ImmutableDictionary<string, TopicImage>.Empty;
     private AccessBook _seenAccess = AccessBook.Empty;
 
-    /// <summary>True while time matters to a group.</summary>
+    /// <summary>Whether any group has members or unsaved changes.</summary>
     public bool NeedsTicks => table.Consumers.Groups.Any(group => group.Members.Count > 0 || !IsSaved(group));
 
     private TopicView Topics => new(metadata.Current, patterns);
@@ -76,7 +75,7 @@ internal sealed class ConsumerGroupKeeper(
 
         if ((classic is not null && (group.Members.Count == 0 || group.IsClassic)) || group.Epoch == 0)
         {
-            // Refused: the group stays what it was, or is none.
+            // The heartbeat was rejected, so the group is neither converted nor created.
             Send(group.Outbox);
             table.Consumers.Forget(group.Id);
             return;
@@ -101,7 +100,7 @@ internal sealed class ConsumerGroupKeeper(
         Save(group);
     }
 
-    /// <summary>A connection has ended.</summary>
+    /// <summary>Starts the reconnect timeout for the members of a closed connection.</summary>
     public void Lose(IActorRef connection)
     {
         foreach (var (group, member) in _connections.Where(each => each.Value.Equals(connection)).Select(each => each.Key).ToArray())
@@ -166,7 +165,7 @@ internal sealed class ConsumerGroupKeeper(
         : new ConsumerGroupDescribed(command.Id, GroupError.None, group.State, group.Epoch, group.TargetEpoch, group.Assignor,
             [.. group.Members.Select(member => new DescribedConsumer(member.Id, member.Epoch, member.Profile, member.Assigned, member.Target))]));
 
-    /// <summary>Members that are late go; groups hear of topics that are new, gone or larger, and of rights; and what could not be stored is tried again.</summary>
+    /// <summary>Expires members, applies topic and ACL changes, and retries failed writes.</summary>
     public void Tick()
     {
         var hasChanged = !ReferenceEquals(_seen, metadata.Current.Topics) || !ReferenceEquals(_seenAccess, metadata.Current.Access);
@@ -205,14 +204,14 @@ internal sealed class ConsumerGroupKeeper(
         }
     }
 
-    /// <summary>Keys of the records about the group itself, to delete them when nobody is in it.</summary>
+    /// <summary>The keys of the group-level records, for deleting an empty group.</summary>
     public IEnumerable<byte[]> KeysOf(string group) => table.Consumers.Find(group) is null ? []
         : new[] { GroupRecord.Epoch, GroupRecord.Topics, GroupRecord.TargetEpoch }.Select(record => ConsumerGroupRecords.Of(group, null, record, "").Key);
 
     /// <summary>Such a group cannot be deleted yet: the log may still hold records of members that have left.</summary>
     public bool HasUnsavedChanges(string groupId) => table.Consumers.Find(groupId) is { } group && !IsSaved(group);
 
-    /// <summary>Answers all who wait: the groups go on elsewhere, or are read anew.</summary>
+    /// <summary>Fails all pending requests when the coordinator resigns or reloads.</summary>
     public void End(GroupError error)
     {
         foreach (var group in table.Consumers.Groups)
@@ -222,7 +221,7 @@ internal sealed class ConsumerGroupKeeper(
         }
     }
 
-    /// <summary>Stores what is new of a group, and then sends its replies.</summary>
+    /// <summary>Writes a group's changes, and then sends its responses.</summary>
     public void Save(ConsumerGroup group)
     {
         if (_saving.Contains(group.Id))
@@ -251,7 +250,7 @@ internal sealed class ConsumerGroupKeeper(
                 return;
             }
 
-            // The next tick tries again: the partition refuses now.
+            // The next tick retries the write.
             group.SaveAgain(changes);
             Refuse(replies, GroupError.CoordinatorNotAvailable);
         });
@@ -261,8 +260,7 @@ internal sealed class ConsumerGroupKeeper(
 
     private bool IsSaved(ConsumerGroup group) => group.Unsaved.Count == 0 && !_saving.Contains(group.Id);
 
-    /// <summary>The group is one of the classic protocol from now on. It is stored without its members, until these have shared out the partitions: a coordinator
-    /// that read them before would take them for settled.</summary>
+    /// <summary>Converts the group to the classic protocol. It is stored without members until they have rebalanced, because a new coordinator would load them as stable.</summary>
     private void MakeClassic(ConsumerGroup group)
     {
         var empty = new Group(group.Id, settings);

@@ -4,12 +4,12 @@ using ActorBroker.Security.Access;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Command: all that a member of a group of the new protocol ever says (KIP-848). Answered by <see cref="ConsumerHeartbeatAnswered"/>.</summary>
-/// <param name="MemberId">Empty: it joins, and gets one.</param>
-/// <param name="Epoch">That the member has reached; 0: it joins; −1: it leaves; −2: it is static, and leaves for a while.</param>
-/// <param name="RebalanceTimeout">Null, here and below: as before.</param>
-/// <param name="Pattern">Empty: none.</param>
-/// <param name="Owned">Partitions that it has.</param>
+/// <summary>Command: a ConsumerGroupHeartbeat (KIP-848). The reply is <see cref="ConsumerHeartbeatAnswered"/>.</summary>
+/// <param name="MemberId">Empty if the coordinator is to generate one.</param>
+/// <param name="Epoch">The member epoch; 0 to join, −1 to leave, −2 for a static member to leave temporarily.</param>
+/// <param name="RebalanceTimeout">Null, here and below, means unchanged.</param>
+/// <param name="Pattern">Empty for no pattern.</param>
+/// <param name="Owned">The partitions that the member owns.</param>
 internal sealed record ConsumerHeartbeat(
     RequestId Id,
     string GroupId,
@@ -25,7 +25,7 @@ internal sealed record ConsumerHeartbeat(
     string? Assignor,
     PartitionSet? Owned) : IGroupCommand
 {
-    /// <summary>The member is gone when its connection has ended and it does not come back through another one at once; a static one is for a while.</summary>
+    /// <summary>The member leaves if its connection closes and it does not reconnect promptly; a static member leaves temporarily.</summary>
     public bool EndsWithConnection { get; init; }
 
     /// <inheritdoc cref="Subscription.Reader"/>
@@ -38,14 +38,14 @@ internal sealed record ConsumerHeartbeat(
     public const int Leave = -1;
     public const int LeaveForAWhile = ConsumerMember.AwayEpoch;
 
-    /// <summary>It repeats all about itself, and so asks to hear all.</summary>
+    /// <summary>Whether this is a full heartbeat, whose response must include the assignment.</summary>
     public bool IsFull => Epoch == Join || (RebalanceTimeout is not null && (Topics is not null || Pattern is not null) && Owned is not null);
 }
 
 /// <summary>Reply to <see cref="ConsumerHeartbeat"/>.</summary>
-/// <param name="Message">For people; null: there is nothing to say.</param>
-/// <param name="Interval">When to say again that it is alive.</param>
-/// <param name="Assigned">What the member may read; null: as before.</param>
+/// <param name="Message">The error message, or null.</param>
+/// <param name="Interval">The time until the next heartbeat.</param>
+/// <param name="Assigned">The member's assignment; null if unchanged.</param>
 internal sealed record ConsumerHeartbeatAnswered(
     RequestId Id, GroupError Error, string? Message, string MemberId, int Epoch, TimeSpan Interval, PartitionSet? Assigned) : IReply
 {
@@ -55,7 +55,7 @@ internal sealed record ConsumerHeartbeatAnswered(
     public static ConsumerHeartbeatAnswered Refused(RequestId id, GroupError error, string message) => new(id, error, message, "", 0, TimeSpan.Zero, null);
 }
 
-/// <summary>Command: tell all about a group of the new protocol. Answered by <see cref="ConsumerGroupDescribed"/>.</summary>
+/// <summary>Command: describe a group of the new protocol. The reply is <see cref="ConsumerGroupDescribed"/>.</summary>
 internal sealed record DescribeConsumerGroup(RequestId Id, string GroupId) : IGroupCommand;
 
 /// <summary>A member as tools see it.</summary>

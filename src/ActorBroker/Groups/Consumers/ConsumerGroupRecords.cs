@@ -5,14 +5,13 @@ using ActorBroker.Security.Access;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>How groups of the new protocol are stored in <c>__consumer_offsets</c>, in Kafka's formats: the version of a record's key says what it is about
-/// (<see cref="GroupRecord"/>). When a group became empty is kept in a tagged field of our own, which others pass over.</summary>
+/// <summary>The records of KIP-848 groups in <c>__consumer_offsets</c>, in Kafka's formats. The key version is the record type (<see cref="GroupRecord"/>). The time at which a group became empty is a custom tagged field, which other readers skip.</summary>
 internal static class ConsumerGroupRecords
 {
     private const short ValueVersion = 0;
 
-    /// <summary>A record as the group is now; a null value where there is nothing to keep any more.</summary>
-    /// <param name="group">Null: there is none any more.</param>
+    /// <summary>A record with the group's current state, or a tombstone.</summary>
+    /// <param name="group">Null if the group is deleted.</param>
     /// <param name="member">Empty where the record is about the group.</param>
     public static (byte[] Key, byte[]? Value) Of(string groupId, ConsumerGroup? group, GroupRecord record, string member)
     {
@@ -28,7 +27,7 @@ internal static class ConsumerGroupRecords
         return (key, value is null ? null : Encode(ValueVersion, value));
     }
 
-    /// <summary>All records of a group that are alive.</summary>
+    /// <summary>All live records of a group.</summary>
     public static IEnumerable<(byte[] Key, byte[] Value)> All(ConsumerGroup group)
     {
         GroupRecord[] ofGroup = [GroupRecord.Epoch, GroupRecord.Topics, GroupRecord.TargetEpoch];
@@ -39,7 +38,7 @@ internal static class ConsumerGroupRecords
     }
 
     /// <summary>Reads one record into the table.</summary>
-    /// <returns>False when the record's bytes are not what its version says.</returns>
+    /// <returns>False if the record cannot be decoded.</returns>
     public static bool Apply(GroupTable table, GroupRecord record, ref WireReader key, ReadOnlyMemory<byte>? value)
     {
         var groupId = key.ReadString(isFlexible: false);
@@ -78,7 +77,7 @@ internal static class ConsumerGroupRecords
 
         if (record == GroupRecord.Epoch)
         {
-            // The later record tells what the group has become.
+            // The later record determines the group's protocol.
             table.ForgetGroup(groupId);
         }
 

@@ -5,13 +5,13 @@ using ActorBroker.Messages.Configuration;
 namespace ActorBroker.Groups.Consumers;
 
 /// <summary>broker.groups.consumer.* – documented in reference.conf, where the defaults are.</summary>
-/// <param name="Assignors">Names of those that members may ask for; the first is for who does not care.</param>
+/// <param name="Assignors">The assignors that members may request. The first is the default.</param>
 public sealed record ConsumerGroupSettings(TimeSpan HeartbeatIntervalMin, TimeSpan HeartbeatIntervalMax, TimeSpan SessionTimeout, ImmutableArray<string> Assignors)
 {
-    /// <summary>Heartbeats that a group sends, at most, while its interval is between the limits.</summary>
+    /// <summary>The target heartbeat rate of a group, while its interval is within the limits.</summary>
     private const int HeartbeatsPerSecond = 100;
 
-    /// <summary>The same while members have something to do.</summary>
+    /// <summary>The target rate for members that are reconciling.</summary>
     private const int BusyHeartbeatsPerSecond = 1000;
     private static readonly TimeSpan BusyIntervalMin = TimeSpan.FromMilliseconds(100);
 
@@ -34,8 +34,8 @@ public sealed record ConsumerGroupSettings(TimeSpan HeartbeatIntervalMin, TimeSp
                 : throw at.Wrong("assignors", "is not a list of some of: uniform, range"));
     }
 
-    /// <summary>When a member is to say again that it is alive. Members of small groups do so more often: all of them have to, before partitions can move.</summary>
-    /// <param name="isBusy">It has partitions to give up, or to get.</param>
+    /// <summary>A member's heartbeat interval. It is shorter in small groups, because partitions move only with heartbeats.</summary>
+    /// <param name="isBusy">The member has partitions to revoke or receive.</param>
     internal TimeSpan HeartbeatInterval(int members, bool isBusy)
     {
         var interval = Clamp(TimeSpan.FromSeconds((double)members / HeartbeatsPerSecond), HeartbeatIntervalMin, HeartbeatIntervalMax);

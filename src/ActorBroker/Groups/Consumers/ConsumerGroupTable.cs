@@ -23,10 +23,10 @@ internal sealed class ConsumerGroupTable(GroupSettings settings)
 
     public ConsumerGroup? Find(string id) => _groups.GetValueOrDefault(id);
 
-    /// <summary>The group, if somebody is in it.</summary>
+    /// <summary>The group, if it has members.</summary>
     public ConsumerGroup? FindAlive(string id) => Find(id) is { Members.Count: > 0 } group ? group : null;
 
-    /// <summary>The group was one of the classic protocol until now.</summary>
+    /// <summary>Adds a group that was converted from the classic protocol.</summary>
     public void Add(ConsumerGroup group) => _groups.Add(group.Id, group);
 
     public void Forget(string id) => _groups.Remove(id);

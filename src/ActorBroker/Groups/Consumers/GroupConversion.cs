@@ -2,11 +2,11 @@ using ActorBroker.Cluster;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Makes a group of one protocol from one of the other, while its members read on.</summary>
+/// <summary>Converts a group between the classic and the new protocol while its members keep consuming.</summary>
 internal static class GroupConversion
 {
-    /// <summary>A group of the classic protocol, as one of the new protocol: each member has what it had, in the epoch that its generation was.</summary>
-    /// <returns>Null when somebody in it is no consumer. The classic group is left as it is.</returns>
+    /// <summary>Converts a classic group. Members keep their assignments, and the generation becomes the epoch.</summary>
+    /// <returns>Null if a member is not a consumer. The classic group is not modified.</returns>
     public static ConsumerGroup? ToConsumers(Group classic, GroupSettings settings, ClusterImage image, long now)
     {
         if (classic.Members.Count > 0 && classic.ProtocolType != ConsumerSubscription.ProtocolType)
@@ -37,13 +37,13 @@ internal static class GroupConversion
         return group;
     }
 
-    /// <summary>Puts a group whose members all speak the classic protocol into one of that protocol. What they had is known, and is shared out anew.</summary>
+    /// <summary>Converts a group that has only classic members, and starts a rebalance from their current assignments.</summary>
     public static void ToClassic(ConsumerGroup group, Group classic, long now)
     {
         var members = group.Members.Select(member => (Member: member, Classic: member.Profile.Classic!)).ToArray();
         var common = members.Length == 0 ? null : members[0].Classic.Protocols.First(protocol => members.All(member => member.Classic.Knows(protocol.Name))).Name;
 
-        // Who has not come as far as the others joins anew.
+        // A member with an older epoch has to rejoin.
         var generation = members.Length == 0 ? group.Epoch : members.Max(member => member.Member.Epoch);
         classic.Restore(generation, ConsumerSubscription.ProtocolType, common, members.FirstOrDefault().Member?.Id, members.Select(each => (
             new JoinGroup(

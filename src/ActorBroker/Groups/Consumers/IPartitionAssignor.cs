@@ -2,27 +2,27 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>A member as those see it who share partitions out.</summary>
-/// <param name="Topics">That it reads, in the order of their names.</param>
-/// <param name="Before">What it was to have until now.</param>
+/// <summary>A member as input to an assignor.</summary>
+/// <param name="Topics">Its subscribed topics, sorted by name.</param>
+/// <param name="Before">Its previous target assignment.</param>
 internal sealed record Claimant(string Id, string? InstanceId, ImmutableArray<TopicShape> Topics, PartitionSet Before)
 {
-    /// <summary>Static members have their place whatever id they come back with.</summary>
+    /// <summary>The sort key, which stays the same when a static member rejoins with a new member ID.</summary>
     public string Place => InstanceId ?? Id;
 }
 
-/// <summary>A way to share out partitions among the members of a group.</summary>
-/// <remarks>No state: the same claimants get the same, each time.</remarks>
+/// <summary>A server-side partition assignor.</summary>
+/// <remarks>Stateless and deterministic.</remarks>
 internal interface IPartitionAssignor
 {
-    /// <summary>As members ask for it.</summary>
+    /// <summary>The name by which members request it.</summary>
     string Name { get; }
 
-    /// <returns>What each is to have, in the order of the claimants; each partition once.</returns>
+    /// <returns>The disjoint target assignments, in the order of the members.</returns>
     PartitionSet[] Assign(IReadOnlyList<Claimant> claimants);
 }
 
-/// <summary>All there are.</summary>
+/// <summary>The built-in assignors.</summary>
 internal static class PartitionAssignors
 {
     private static readonly ImmutableArray<IPartitionAssignor> All = [new UniformAssignor(), new RangeAssignor()];

@@ -2,12 +2,12 @@ using System.Collections.Immutable;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>As much of a topic as matters to those who share its partitions out.</summary>
+/// <summary>The topic metadata that assignors need.</summary>
 internal readonly record struct TopicShape(string Name, Guid Id, int Partitions);
 
-/// <summary>The topics that there are now.</summary>
+/// <summary>Resolves subscriptions against the current topics.</summary>
 internal interface ITopicView
 {
-    /// <summary>Those that a member reads who has subscribed so, in the order of their names. Patterns that were not compared yet mean none.</summary>
+    /// <summary>The topics of a subscription, sorted by name. A pattern that has not been evaluated yet matches nothing.</summary>
     ImmutableArray<TopicShape> TopicsOf(Subscription subscription);
 }

@@ -1,6 +1,6 @@
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Which member of a <see cref="ConsumerGroup"/> has a partition, or has not said yet that it gave it up. Nobody else gets it until then.</summary>
+/// <summary>The owner of each partition in a <see cref="ConsumerGroup"/>. A member remains the owner until it acknowledges the revocation.</summary>
 /// <remarks>Owner: the group.</remarks>
 internal sealed class PartitionHolders
 {

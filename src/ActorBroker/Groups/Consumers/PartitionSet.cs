@@ -2,13 +2,13 @@ using System.Collections;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>A partition as members of a <see cref="ConsumerGroup"/> name it: by its topic's id, so that one which is made anew is another.</summary>
+/// <summary>A partition in a <see cref="ConsumerGroup"/>, identified by topic ID so that a recreated topic is distinct.</summary>
 internal readonly record struct GroupPartition(Guid TopicId, int Number) : IComparable<GroupPartition>
 {
     public int CompareTo(GroupPartition other) => TopicId.CompareTo(other.TopicId) is not 0 and var order ? order : Number.CompareTo(other.Number);
 }
 
-/// <summary>Partitions in their order, each once. Immutable.</summary>
+/// <summary>An immutable sorted set of partitions.</summary>
 internal sealed class PartitionSet : IReadOnlyCollection<GroupPartition>, IEquatable<PartitionSet>
 {
     public static readonly PartitionSet Empty = new([]);

@@ -1,6 +1,6 @@
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Each topic's partitions go to its readers in stretches, so that those with the same number of several topics come together: for who joins topics.</summary>
+/// <summary>Assigns each topic's partitions in contiguous ranges, which keeps co-partitioned topics together for joins.</summary>
 internal sealed class RangeAssignor : IPartitionAssignor
 {
     public string Name => "range";
@@ -17,7 +17,7 @@ internal sealed class RangeAssignor : IPartitionAssignor
             var places = topic.ToArray();
             for (var number = 0; number < topic.Key.Partitions; number++)
             {
-                // The first ones get one more where it does not come out even.
+                // The first members get one extra partition if the count does not divide evenly.
                 var (each, more) = Math.DivRem(topic.Key.Partitions, places.Length);
                 var place = number < more * (each + 1) ? number / (each + 1) : more + ((number - (more * (each + 1))) / each);
                 shares[places[place]].Add(new GroupPartition(topic.Key.Id, number));

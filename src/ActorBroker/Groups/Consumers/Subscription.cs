@@ -3,14 +3,14 @@ using ActorBroker.Security.Access;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>What a member wants to read: topics by name, and all that fit a pattern.</summary>
-/// <param name="Names">In their order, each once.</param>
+/// <summary>A member's subscription: topic names and an optional pattern.</summary>
+/// <param name="Names">Sorted and distinct.</param>
 /// <param name="Pattern">Null: none (see <see cref="Re2Pattern"/>).</param>
 internal sealed record Subscription(ImmutableArray<string> Names, string? Pattern)
 {
     public static readonly Subscription Nothing = new([], null);
 
-    /// <summary>The pattern means only what this one may read; null: all that fits.</summary>
+    /// <summary>Limits the pattern to topics that this client is authorized to read; null for no limit.</summary>
     public BoundClient? Reader { get; private init; }
 
     public static Subscription To(IEnumerable<string> names, string? pattern = null, BoundClient? reader = null) =>
@@ -25,7 +25,7 @@ internal sealed record Subscription(ImmutableArray<string> Names, string? Patter
     public override int GetHashCode() => HashCode.Combine(Names.Length, Names.IsEmpty ? "" : Names[0], Names.IsEmpty ? "" : Names[^1], Pattern, Reader);
 }
 
-/// <summary>The subscriptions of a group's members, each once: mostly all have the same.</summary>
+/// <summary>The distinct subscriptions of a group's members. Usually all members share one.</summary>
 /// <remarks>Owner: the group.</remarks>
 internal sealed class Subscriptions
 {
@@ -44,13 +44,13 @@ internal sealed class Subscriptions
         }
     }
 
-    /// <summary>The topics that each of them means now.</summary>
+    /// <summary>Resolves each subscription to its current topics.</summary>
     public Dictionary<Subscription, ImmutableArray<TopicShape>> Resolve(ITopicView topics) => _members.Keys.ToDictionary(each => each, topics.TopicsOf);
 
-    /// <summary>Partitions were shared out by this.</summary>
+    /// <summary>Records the resolved subscriptions that the last assignment used.</summary>
     public void Shared(Dictionary<Subscription, ImmutableArray<TopicShape>> resolved) => _shared = resolved;
 
-    /// <summary>Whether somebody may read other topics than at that time, or that is not known: all together may read the same as ever.</summary>
+    /// <summary>Whether a member's authorized topics may have changed since that assignment, even if the group's topics have not.</summary>
     public bool HaveOtherRights(Dictionary<Subscription, ImmutableArray<TopicShape>> resolved) =>
         resolved.Any(each => each.Key.Reader is not null && !(_shared.TryGetValue(each.Key, out var before) && before.SequenceEqual(each.Value)));
 }

@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Compares names of topics with patterns, a few at a time, so that a slow pattern holds up neither its coordinator nor the other patterns.</summary>
+/// <summary>Matches topic names against patterns in small steps, so that a slow pattern blocks neither the coordinator nor other patterns.</summary>
 internal sealed class TopicMatcherActor : ReceiveActor
 {
     private const int NamesAtOnce = 32;
@@ -46,8 +46,8 @@ internal sealed class TopicMatcherActor : ReceiveActor
     private sealed record Comparison(IActorRef Client, Regex Pattern, MatchTopics Command, int From, ImmutableArray<string> Fitting);
 }
 
-/// <summary>Command to <see cref="TopicMatcherActor"/>: which of these names fit? Answered by <see cref="TopicsMatched"/>; none fits what is no pattern.</summary>
+/// <summary>Command to <see cref="TopicMatcherActor"/>: match these names. The reply is <see cref="TopicsMatched"/>; an invalid pattern matches nothing.</summary>
 internal sealed record MatchTopics(string Pattern, ImmutableArray<string> Names);
 
-/// <summary>Reply to <see cref="MatchTopics"/>: those that fit.</summary>
+/// <summary>Reply to <see cref="MatchTopics"/>: the matching names.</summary>
 internal sealed record TopicsMatched(string Pattern, ImmutableArray<string> Names);

@@ -4,10 +4,9 @@ using Akka.Actor;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Which topics fit the patterns that members have subscribed to. Each name is compared once with each pattern, by an actor of its own: some patterns
-/// take their time.</summary>
-/// <remarks>Owner: a coordinator, which gets the actor's replies and hands them in.</remarks>
-/// <param name="matcher">A <see cref="TopicMatcherActor"/>, asked in the name of the second.</param>
+/// <summary>Caches the topics that match each subscribed pattern. A separate actor matches each name once, because patterns can be slow.</summary>
+/// <remarks>Owner: a coordinator, which passes in that actor's replies.</remarks>
+/// <param name="matcher">A <see cref="TopicMatcherActor"/>, which replies to the coordinator.</param>
 internal sealed class TopicPatterns(IActorRef matcher, IActorRef coordinator)
 {
     private readonly Dictionary<string, Pattern> _patterns = [];
@@ -15,7 +14,7 @@ internal sealed class TopicPatterns(IActorRef matcher, IActorRef coordinator)
 
     public IEnumerable<string> TopicsFitting(string pattern) => _patterns.TryGetValue(pattern, out var known) ? known.Fitting : [];
 
-    /// <summary>Has names compared that are new, and forgets patterns that nobody has any more.</summary>
+    /// <summary>Submits new topic names for matching, and drops unused patterns.</summary>
     public void Look(ClusterImage image, IReadOnlySet<string> inUse)
     {
         foreach (var unused in _patterns.Keys.Where(pattern => !inUse.Contains(pattern)).ToArray())
@@ -58,7 +57,7 @@ internal sealed class TopicPatterns(IActorRef matcher, IActorRef coordinator)
 
     private sealed class Pattern
     {
-        /// <summary>Names that were compared, or are being so.</summary>
+        /// <summary>The names that have been submitted for matching.</summary>
         public HashSet<string> Compared { get; set; } = [];
 
         public HashSet<string> Fitting { get; } = [];

@@ -3,7 +3,7 @@ using ActorBroker.Cluster;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>The topics of one image of the metadata. The broker's own ones are read by name only.</summary>
+/// <summary>The topics of one metadata image. Patterns do not match internal topics.</summary>
 internal sealed class TopicView(ClusterImage image, TopicPatterns patterns) : ITopicView
 {
     public ImmutableArray<TopicShape> TopicsOf(Subscription subscription) =>

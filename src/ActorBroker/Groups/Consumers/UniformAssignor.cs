@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Everyone gets as many partitions as the others, give or take one, as far as subscriptions allow it; and keeps what it had, as far as that allows it.</summary>
+/// <summary>A sticky assignor that balances partition counts to within one, as far as the subscriptions allow.</summary>
 internal sealed class UniformAssignor : IPartitionAssignor
 {
     public string Name => "uniform";
@@ -17,15 +17,15 @@ internal sealed class UniformAssignor : IPartitionAssignor
         return shares.Result();
     }
 
-    /// <summary>A topic while it is shared out. Numbers of claimants are their places in the list.</summary>
+    /// <summary>A topic during assignment. Members are identified by their index.</summary>
     private sealed class Topic(TopicShape shape)
     {
         public Guid Id => shape.Id;
 
-        /// <summary>Those who read it.</summary>
+        /// <summary>The subscribed members.</summary>
         public List<int[]> Readers { get; } = [];
 
-        /// <summary>Of each partition; −1: nobody yet.</summary>
+        /// <summary>The owner of each partition, or −1.</summary>
         public int[] Owners { get; } = [.. Enumerable.Repeat(-1, shape.Partitions)];
     }
 
@@ -56,7 +56,7 @@ internal sealed class UniformAssignor : IPartitionAssignor
             }
         }
 
-        /// <summary>Everyone keeps what it had, and may still have.</summary>
+        /// <summary>Keeps each member's previous partitions that it is still subscribed to.</summary>
         public void Keep()
         {
             for (var at = 0; at < _claimants.Count; at++)
@@ -74,7 +74,7 @@ internal sealed class UniformAssignor : IPartitionAssignor
             }
         }
 
-        /// <summary>What nobody has goes to those who have least.</summary>
+        /// <summary>Gives unassigned partitions to the least loaded members.</summary>
         public void HandOut()
         {
             foreach (var topic in _topics.Values.Where(topic => topic.Owners.Contains(-1)))
@@ -90,8 +90,7 @@ internal sealed class UniformAssignor : IPartitionAssignor
             }
         }
 
-        /// <summary>Those who have most give to those who have least, as long as that makes them more alike. Where subscriptions differ, what is given in
-        /// one topic may make room in another: some rounds are enough to come near.</summary>
+        /// <summary>Moves partitions from the most to the least loaded members. With different subscriptions, a move in one topic can enable one in another, so it runs a bounded number of rounds.</summary>
         public void Balance()
         {
             var hasMoved = true;
@@ -135,7 +134,7 @@ internal sealed class UniformAssignor : IPartitionAssignor
                 var giver = topic.Owners[number];
                 if (_loads[giver] < -load)
                 {
-                    // It has given others meanwhile.
+                    // The priority is stale: this member has lost other partitions since.
                     givers.Enqueue(number, -_loads[giver]);
                     continue;
                 }
