@@ -2,7 +2,7 @@ namespace ActorBroker.Shares;
 
 /// <summary>The records and bytes that one ShareFetch may still acquire.</summary>
 /// <remarks>Thread-safe: the fetch waits in all of its partitions at once, and together they must keep its limits.</remarks>
-/// <param name="isStrict">Record-limit mode. Batch-optimized mode goes on to the end of a batch.</param>
+/// <param name="isStrict">Record-limit mode. Batch-optimized mode continues to the end of a batch.</param>
 internal sealed class AcquireBudget(int recordsMax, int bytesMax, int batchSize, bool isStrict)
 {
     private long _records;

@@ -4,7 +4,7 @@ using ActorBroker.Partitions;
 
 namespace ActorBroker.Shares;
 
-/// <summary>The parts of the log that a share partition has read lately. Whatever is evicted is read again when it is needed.</summary>
+/// <summary>Caches a share partition's recent log reads. Evicted batches are read again on demand.</summary>
 /// <param name="memory">Shared by the node's share partitions. When it is full, each keeps only the read that it is serving.</param>
 internal sealed class BatchCache(SharedLimit memory)
 {
@@ -18,7 +18,7 @@ internal sealed class BatchCache(SharedLimit memory)
     private long _readBytes;
     private long _counted;
 
-    /// <summary>Takes over the batches.</summary>
+    /// <summary>Takes ownership of the batches.</summary>
     public void Add(long from, Fetched fetched)
     {
         while (_reads.Count > 0 && (_readBytes >= BytesMax || _reads.Count >= ReadsMax || memory.IsFull))

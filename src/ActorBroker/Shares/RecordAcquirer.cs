@@ -100,7 +100,7 @@ internal sealed class RecordAcquirer(LockWindow window, BatchCache cache)
     }
 
     /// <summary>
-    /// A record that fails repeatedly may be crashing its consumer. It gets fewer companions each time, and none on its last delivery.
+    /// A record that fails repeatedly may be crashing its consumer. It is delivered in smaller batches each time, and alone the last time.
     /// </summary>
     private ReadOnlySpan<long> Choose(long first, CachedBatch batch, AcquireBudget budget, int room)
     {

@@ -16,7 +16,7 @@ internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, B
     private Fetch? _read;
     private long _pausedUntil;
 
-    /// <summary>When the unanswered lookup began, or null.</summary>
+    /// <summary>When the pending lookup began, or null.</summary>
     public long? LookingSince { get; private set; }
 
     public void FindLogStart() => Find(OffsetQuestion.Earliest, 0, isCommittedOnly: false);
@@ -66,7 +66,7 @@ internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, B
         }
     }
 
-    /// <returns>Whether the share partition cannot go on.</returns>
+    /// <returns>Whether the share partition must unload its state.</returns>
     public bool IsFatal(FetchRefused refused) => EndsLookup(refused.Id)
         || (EndsRead(refused.Id, mayRepeat: _read?.From < refused.LogStart)
             && refused.Error is not (FetchError.OffsetOutOfRange or FetchError.OffsetNotAvailable or FetchError.Overloaded));

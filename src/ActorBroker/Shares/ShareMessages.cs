@@ -58,7 +58,7 @@ internal sealed record ServeShare(
     public int Fetchers { get; init; }
 }
 
-/// <summary>Command: the <see cref="ServeShare"/> waits for records no longer.</summary>
+/// <summary>Command: stop waiting for records for a <see cref="ServeShare"/>.</summary>
 internal sealed record StopAcquiring(RequestId Id);
 
 /// <summary>Reply, sent once the state that it reflects is replicated.</summary>
@@ -89,5 +89,5 @@ internal sealed record ShareTick
 /// <summary>Command to a <see cref="SharePartitionActor"/>: refuse all requests, then stop.</summary>
 internal sealed record RetireSharePartition;
 
-/// <summary>Command: a new session begins, so the group may have been empty and its offsets altered. The next round finds out.</summary>
+/// <summary>Command: a new session began, so the group may have been empty and its offsets altered. The next round checks the claim.</summary>
 internal sealed record VerifyClaim;

@@ -133,8 +133,8 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         }
         else if (offset == Offset.None)
         {
+            // No record is recent enough for by_duration.
             _reader.FindLogEnd(_config);
-            // no record is young enough for by_duration
         }
         else
         {

@@ -9,7 +9,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Shares;
 
-/// <summary>What the share actors need of their node.</summary>
+/// <summary>The node services that the share actors use.</summary>
 internal sealed record ShareServices(
     NodeId Node,
     GroupSettings Settings,

@@ -5,7 +5,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Shares;
 
-/// <summary>Sends a share partition's state to the group's coordinator, one write at a time, and repeats it until it is answered.</summary>
+/// <summary>Sends a share partition's state to the group's coordinator, one write at a time, and retries until it gets a response.</summary>
 internal sealed class ShareStateWriter(ShareServices node, ShareKey key, int leaderEpoch, IActorRef self)
 {
     private const int RefusedRetryMs = 100;

@@ -45,7 +45,7 @@ internal sealed class SharesActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>A share partition reloads its state after a failed request. What it lets escape, it cannot recover from.</summary>
+    /// <summary>A share partition reloads its state after a failed request, so an exception that escapes it is unrecoverable.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new NodeSupervisor();
 
     private void OnAdvance(AdvanceShareSession command)

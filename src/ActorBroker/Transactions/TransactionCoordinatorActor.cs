@@ -8,17 +8,16 @@ using Akka.Event;
 namespace ActorBroker.Transactions;
 
 /// <summary>Coordinates the transactional ids of one partition of <c>__transaction_state</c>.</summary>
-/// <remarks>The rules are in <see cref="TransactionState"/>, without I/O. How a transaction ends is decided when it is stored; then its partitions are told, again and again, until
-/// all know it, by this coordinator or the next one.</remarks>
+/// <remarks>The rules are in <see cref="TransactionState"/>, without I/O. A transaction's outcome is final once it is stored. This coordinator or its successor then retries the markers until every partition has acknowledged one.</remarks>
 internal sealed class TransactionCoordinatorActor : CoordinatorActor
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ExpiryInterval = TimeSpan.FromMinutes(10);
 
-    /// <summary>Partitions that have not said that they know are told again.</summary>
+    /// <summary>Unacknowledged markers are resent after this time.</summary>
     private static readonly TimeSpan ToldAgainAfter = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Who ends a transaction hears that it has ended when all partitions know, so that the next one can begin at once; or after so long.</summary>
+    /// <summary>EndTxn waits at most this long for the markers. Waiting lets the producer begin its next transaction at once.</summary>
     private static readonly TimeSpan AnsweredWithin = TimeSpan.FromSeconds(1);
 
     /// <summary>Requests that may wait until a change of their transactional id is stored.</summary>
@@ -28,7 +27,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     private readonly Dictionary<string, TransactionEntry> _entries = new(StringComparer.Ordinal);
     private bool _ticks;
 
-    /// <param name="leader">Of the partition, in the term that the coordinator is for.</param>
+    /// <param name="leader">The partition's route in the coordinator's leader epoch.</param>
     public TransactionCoordinatorActor(TopicPartition partition, PartitionRoute leader, TransactionSettings settings, PartitionDirectory directory, TimeProvider clock)
         : base(partition, leader, directory, clock) => _settings = settings;
 
@@ -105,7 +104,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         Receive<ExpireIds>(_ => OnExpire());
     }
 
-    /// <summary>What is decided, the next coordinator tells the partitions.</summary>
+    /// <summary>The next coordinator writes the outstanding markers.</summary>
     protected override void End() => AnswerWaiting(TransactionError.NotCoordinator);
 
     private void AnswerWaiting(TransactionError error)
@@ -187,7 +186,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     private void Add(TransactionEntry entry, long producerId, short epoch, IEnumerable<TopicPartition> partitions, Action<TransactionError> answer) =>
         Carry(entry, entry.IsStoring ? TransactionError.ConcurrentTransactions : entry.State.Add(producerId, epoch, partitions, WallNow), answer);
 
-    /// <summary>Those that have waited, together.</summary>
+    /// <summary>Adds the partitions of all queued requests, batched per producer epoch.</summary>
     private void AddJoining(TransactionEntry entry)
     {
         JoiningPartitions[] all = [.. entry.Joining];
@@ -245,7 +244,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         });
     }
 
-    /// <summary>Stores what a command comes to, then answers.</summary>
+    /// <summary>Stores the step's new state, if any, and then responds.</summary>
     private void Carry(TransactionEntry entry, TransactionStep step, Action<TransactionError> answer)
     {
         if (step.Next is not { } next)
@@ -283,7 +282,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         });
     }
 
-    /// <summary>Where it is not certain that nothing was written, the log is read anew.</summary>
+    /// <summary>Reloads the state unless the write certainly did not reach the log.</summary>
     private void AfterFailure(TransactionEntry entry, StateWritten written)
     {
         entry.Joining.ForEach(joining => joining.Answer(TransactionError.CoordinatorNotAvailable));
@@ -303,7 +302,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         Context.Parent.Tell(new TellPartitions(entry.Id, entry.Number, state.ProducerId, state.IsCommitted, marker, [.. entry.Untold]));
     }
 
-    /// <summary>The next transaction may begin when all know of this one: what is stored then stands behind it in the log.</summary>
+    /// <summary>Completes the transaction once all markers are written. The next one can begin at once, because its records follow this write in the log.</summary>
     private void OnTold(PartitionsTold told)
     {
         if (_entries.GetValueOrDefault(told.TransactionalId) is not { State.IsEnding: true, IsStoring: false } entry || entry.Number != told.Number)
@@ -323,7 +322,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         {
             if (!written.IsStored)
             {
-                // Not at once: whoever is told again says so at once, and then this is refused again.
+                // Delay the reload: the resent markers would be acknowledged at once, and this write would fail again in a tight loop.
                 Timers.StartSingleTimer(nameof(ReloadTick), new ReloadTick(), ToldAgainAfter);
             }
         });
@@ -391,7 +390,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         });
     }
 
-    /// <summary>Forgets ids that nobody has used for long.</summary>
+    /// <summary>Deletes expired transactional IDs.</summary>
     private void OnExpire()
     {
         var now = UpkeepTime.Of(Clock).DeletionMs;
@@ -422,5 +421,5 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     private sealed record ExpireIds;
 }
 
-/// <summary>Question of a partition, by its node: <see cref="CheckTransaction"/>. Answered by <see cref="TransactionAnswered"/>.</summary>
+/// <summary>A partition's <see cref="CheckTransaction"/>, forwarded by its node. The reply is <see cref="TransactionAnswered"/>.</summary>
 internal sealed record CheckInTransaction(RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, TopicPartition Partition, bool MayJoin) : ITransactionCommand;

@@ -4,36 +4,36 @@ using Akka.Actor;
 
 namespace ActorBroker.Transactions;
 
-/// <summary>A transactional id as its coordinator has it.</summary>
+/// <summary>The coordinator's in-memory state of a transactional ID.</summary>
 internal sealed class TransactionEntry(string id)
 {
     public string Id => id;
 
-    /// <summary>As it is stored.</summary>
+    /// <summary>The stored state.</summary>
     public TransactionState State { get; set; } = TransactionState.None;
 
     /// <summary>When the open transaction began, on the monotonic clock: a step of the time of day must not end or prolong it.</summary>
     public TimeSpan OpenedAt { get; set; }
 
-    /// <summary>A change is being stored: others have to wait.</summary>
+    /// <summary>A write is in flight, so other changes must wait.</summary>
     public bool IsStoring { get; set; }
 
-    /// <summary>What comes meanwhile, to be stored next.</summary>
+    /// <summary>Requests to add partitions that arrived during that write.</summary>
     public List<JoiningPartitions> Joining { get; } = [];
 
-    /// <summary>Offset of the record that decided how the last transaction ends: higher for each of them.</summary>
+    /// <summary>The offset of the record that decided the last transaction's outcome. It increases with each transaction.</summary>
     public long Number { get; set; } = -1;
 
-    /// <summary>Partitions that do not know yet how it ended.</summary>
+    /// <summary>The partitions that have not acknowledged their marker.</summary>
     public HashSet<TopicPartition> Untold { get; set; } = [];
 
-    /// <summary>When they were told last; reading of the coordinator's clock.</summary>
+    /// <summary>When the markers were last sent, on the monotonic clock.</summary>
     public TimeSpan ToldAt { get; set; }
 
-    /// <summary>Who ended it, and waits until all partitions know; null: nobody.</summary>
+    /// <summary>The EndTxn request that is waiting for the markers, or null.</summary>
     public (IActorRef Client, RequestId Id, TimeSpan Until)? Waiting { get; set; }
 
-    /// <summary>Tells who waits that it has ended.</summary>
+    /// <summary>Responds to the waiting EndTxn request.</summary>
     public void Answer()
     {
         if (Waiting is { } waiting)
@@ -45,6 +45,6 @@ internal sealed class TransactionEntry(string id)
     }
 }
 
-/// <summary>Partitions that a producer is about to write to in its transaction.</summary>
+/// <summary>A queued request to add partitions to a transaction.</summary>
 /// <param name="Answer">Called once.</param>
 internal sealed record JoiningPartitions(long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions, Action<TransactionError> Answer);

@@ -1,6 +1,6 @@
 namespace ActorBroker.Transactions;
 
-/// <summary>Why a transaction's command did nothing. Named as the protocol names them.</summary>
+/// <summary>The errors of transaction commands, named after Kafka's error codes.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum TransactionError
 {
@@ -11,21 +11,21 @@ public enum TransactionError
     /// <summary>The id's partition of <c>__transaction_state</c> is not led by this node.</summary>
     NotCoordinator,
 
-    /// <summary>The one before is still being ended: to be asked again.</summary>
+    /// <summary>The previous transaction or state change is still completing. Retriable.</summary>
     ConcurrentTransactions,
 
     /// <summary>The transactional id is not known, or belongs to another producer id.</summary>
     InvalidProducerIdMapping,
 
-    /// <summary>Another instance has taken over, or the transaction took too long.</summary>
+    /// <summary>A newer producer instance has fenced this one, or the transaction timed out.</summary>
     ProducerFenced,
     InvalidTransactionState,
     InvalidTimeout,
 
-    /// <summary>To be asked again with a producer id that nobody has.</summary>
+    /// <summary>Retry the command with a newly allocated producer ID.</summary>
     NeedsProducerId,
     IdNotFound,
 
-    /// <summary>The coordinator cannot carry it out, now or later: its log says why.</summary>
+    /// <summary>The command failed permanently; the node's log has the cause.</summary>
     Failed,
 }

@@ -3,20 +3,20 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Transactions;
 
-/// <summary>Takes down what a coordinator does to a producer that has not asked for it.</summary>
+/// <summary>Records events for the aborts and fencing that a coordinator initiates.</summary>
 internal static class TransactionHistory
 {
     /// <param name="state">Of the open transaction.</param>
     public static void AddTimeout(this EventTrail trail, string id, TransactionState state) =>
         trail.Add(Aborted(id, state, $"it was open for longer than {EventTrail.Seconds(state.Timeout)} (transaction.timeout.ms)"));
 
-    /// <summary>A producer's beginning is stored.</summary>
-    /// <param name="before">As the transactional id was.</param>
+    /// <summary>Call once an InitProducerId is stored.</summary>
+    /// <param name="before">The state before that request.</param>
     public static void AddBegun(this EventTrail trail, BeginProducer command, TransactionState before)
     {
         if (!before.IsKnown || command.ProducerId >= 0)
         {
-            return;    // the first one, or the same one that has asked for another epoch
+            return;    // the first producer, or an epoch bump by the current one
         }
 
         var address = EventTrail.AddressOf(command.ClientHost);

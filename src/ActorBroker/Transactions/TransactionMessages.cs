@@ -12,20 +12,20 @@ public interface ITransactionCommand
     string TransactionalId { get; }
 }
 
-/// <summary>Command: a producer begins, or begins anew. Answered by <see cref="ProducerBegun"/>.</summary>
-/// <param name="ProducerId">That it has; −1: none.</param>
-/// <param name="FreshProducerId">That nobody has; −1: none is at hand.</param>
+/// <summary>Command: InitProducerId for a transactional producer. Answered by <see cref="ProducerBegun"/>.</summary>
+/// <param name="ProducerId">Its current producer ID, or −1.</param>
+/// <param name="FreshProducerId">A newly allocated producer ID, or −1.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BeginProducer(RequestId Id, string TransactionalId, TimeSpan Timeout, long ProducerId, short ProducerEpoch, long FreshProducerId = -1) : ITransactionCommand
 {
-    /// <summary>Who asks, for the history.</summary>
+    /// <summary>The requesting client, for the history.</summary>
     public string ClientId { get; init; } = "";
 
     /// <summary>Its address and port.</summary>
     public string ClientHost { get; init; } = "";
 }
 
-/// <summary>Reply to <see cref="BeginProducer"/> and <see cref="FinishTransaction"/>: what the producer writes with from now on.</summary>
+/// <summary>Reply to <see cref="BeginProducer"/> and <see cref="FinishTransaction"/>: the producer ID and epoch to use next.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProducerBegun(RequestId Id, TransactionError Error, long ProducerId = -1, short ProducerEpoch = -1) : IReply;
 
@@ -33,18 +33,18 @@ public sealed record ProducerBegun(RequestId Id, TransactionError Error, long Pr
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AddToTransaction(RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions) : ITransactionCommand;
 
-/// <summary>Reply without anything else to say.</summary>
+/// <summary>A reply that has only an error code.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TransactionAnswered(RequestId Id, TransactionError Error) : IReply;
 
-/// <summary>Command: commit or abort. Answered by <see cref="ProducerBegun"/>: when all partitions know of it, if that does not take long.</summary>
-/// <param name="Rises">The producer's epoch rises with it (version 2 of the protocol).</param>
+/// <summary>Command: commit or abort. Answered by <see cref="ProducerBegun"/> once the markers are written, or after a short wait.</summary>
+/// <param name="Rises">Bumps the producer epoch (transaction protocol version 2).</param>
 /// <param name="FreshProducerId">As for <see cref="BeginProducer"/>.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FinishTransaction(
     RequestId Id, string TransactionalId, long ProducerId, short ProducerEpoch, bool IsCommitted, bool Rises, long FreshProducerId = -1) : ITransactionCommand;
 
-/// <summary>Command: tell all about a transactional id. Answered by <see cref="TransactionDescribed"/>.</summary>
+/// <summary>Command: describe a transactional ID. Answered by <see cref="TransactionDescribed"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DescribeTransaction(RequestId Id, string TransactionalId) : ITransactionCommand;
 
@@ -54,7 +54,7 @@ public sealed record DescribeTransaction(RequestId Id, string TransactionalId) :
 public sealed record TransactionDescribed(
     RequestId Id, TransactionError Error, TransactionStatus Status, TimeSpan Timeout, long StartedAt, long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions) : IReply;
 
-/// <summary>Command to <see cref="TransactionsActor"/>: tell the transactional ids that this node coordinates. Answered by <see cref="TransactionsListed"/>.</summary>
+/// <summary>Command to <see cref="TransactionsActor"/>: list the transactional IDs on this node. Answered by <see cref="TransactionsListed"/>.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ListTransactions(RequestId Id);
 

@@ -45,7 +45,7 @@ internal static class TransactionRecords
         return writer.ToArray();
     }
 
-    /// <returns>Null: the bytes are not what their version says, or of a kind that is not known.</returns>
+    /// <returns>Null if the key is malformed or has an unknown version.</returns>
     public static string? ReadKey(ReadOnlyMemory<byte> key)
     {
         if (key.Length < sizeof(short) || BinaryPrimitives.ReadInt16BigEndian(key.Span) != KeyVersion)
@@ -58,7 +58,7 @@ internal static class TransactionRecords
         return reader.Error == WireError.None ? read.TransactionalId : null;
     }
 
-    /// <returns>Null: the bytes are not what their version says.</returns>
+    /// <returns>Null if the value is malformed or has an unknown version.</returns>
     public static TransactionState? ReadValue(ReadOnlyMemory<byte> value)
     {
         if (value.Length < sizeof(short) || BinaryPrimitives.ReadUInt16BigEndian(value.Span) > ValueVersion)

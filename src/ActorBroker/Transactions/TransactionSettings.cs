@@ -4,10 +4,10 @@ using ActorBroker.Messages.Configuration;
 namespace ActorBroker.Transactions;
 
 /// <summary>broker.transactions.* – documented in reference.conf, where the defaults are.</summary>
-/// <param name="IdExpiry">Longer than anybody's pause: who comes back later is not shut out by a new instance.</param>
+/// <param name="IdExpiry">Must exceed any producer's pause: after expiry, a new instance no longer fences the old one.</param>
 public sealed record TransactionSettings(int StatePartitions, TimeSpan TimeoutMax, TimeSpan IdExpiry)
 {
-    /// <summary>Null: no history is kept.</summary>
+    /// <summary>Null if history is disabled.</summary>
     internal EventTrail? Events { get; init; }
 
     public static TransactionSettings Read(SettingsReader at)

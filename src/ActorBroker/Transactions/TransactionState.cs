@@ -3,18 +3,17 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Transactions;
 
-/// <summary>What is stored of a transactional id, and how it changes. Nothing but rules: no I/O, no clock.</summary>
-/// <remarks>Source: KIP-98, KIP-360 (epochs that a producer raises itself), KIP-890 (the epoch rises with each transaction, "version 2"). A change counts when it is
-/// stored; what is to be told to whom, <see cref="TransactionCoordinatorActor"/> knows.</remarks>
-/// <param name="ProducerId">−1: there was none yet.</param>
-/// <param name="Epoch">In which the producer writes.</param>
-/// <param name="Timeout">After which an open transaction is aborted.</param>
-/// <param name="StartedAt">Milliseconds since 1970, UTC; −1: none is open.</param>
-/// <param name="UpdatedAt">In the same.</param>
+/// <summary>The stored state of a transactional ID and its transitions, without I/O or a clock.</summary>
+/// <remarks>Follows KIP-98, KIP-360 (epoch bumps by the producer) and KIP-890 (an epoch bump per transaction, "version 2"). A transition takes effect once <see cref="TransactionCoordinatorActor"/> has stored it.</remarks>
+/// <param name="ProducerId">−1 before the first producer.</param>
+/// <param name="Epoch">The producer epoch.</param>
+/// <param name="Timeout">An open transaction is aborted after this time.</param>
+/// <param name="StartedAt">Milliseconds since 1970, UTC; −1 if no transaction is open.</param>
+/// <param name="UpdatedAt">Milliseconds since 1970, UTC.</param>
 internal sealed record TransactionState(
     long ProducerId, short Epoch, TimeSpan Timeout, TransactionStatus Status, ImmutableHashSet<TopicPartition> Partitions, long StartedAt, long UpdatedAt)
 {
-    /// <summary>The last one that a producer gets: the one above it is for shutting it out.</summary>
+    /// <summary>The highest epoch that a producer gets. The one above is reserved for fencing it.</summary>
     private const short EpochMax = short.MaxValue - 1;
 
     public static readonly TransactionState None = new(-1, -1, TimeSpan.Zero, TransactionStatus.Empty, [], -1, -1);
@@ -22,30 +21,30 @@ internal sealed record TransactionState(
     /// <summary>The producer id before the present one; −1: there was none.</summary>
     public long FormerProducerId { get; init; } = -1;
 
-    /// <summary>The one that takes the present one's place when the transaction is over; −1: none does.</summary>
+    /// <summary>The producer ID that replaces the current one when the transaction completes, or −1.</summary>
     public long NextProducerId { get; init; } = -1;
 
     /// <summary>The epoch before the producer's own bump, so that it can retry after a lost response. −1: there was no bump.</summary>
     public short FormerEpoch { get; init; } = -1;
 
-    /// <summary>Whether the epoch rose when the transaction was ended (version 2 of the protocol).</summary>
+    /// <summary>Whether ending the transaction bumped the epoch (transaction protocol version 2).</summary>
     public bool HasRisen { get; init; }
 
     public bool IsKnown => ProducerId >= 0;
 
-    /// <summary>Decided, and not told to all partitions yet.</summary>
+    /// <summary>The outcome is decided, but not all markers are written.</summary>
     public bool IsEnding => Status is TransactionStatus.PrepareCommit or TransactionStatus.PrepareAbort;
 
     public bool IsCommitted => Status is TransactionStatus.PrepareCommit or TransactionStatus.CompleteCommit;
 
     private bool HasEnded => Status is TransactionStatus.CompleteCommit or TransactionStatus.CompleteAbort;
 
-    /// <summary>The producer's next transaction is written as this one.</summary>
+    /// <summary>The producer ID and epoch for the next transaction.</summary>
     public (long ProducerId, short Epoch) Successor => NextProducerId >= 0 ? (NextProducerId, (short)0) : (ProducerId, Epoch);
 
-    /// <summary>A producer begins, or begins anew: earlier instances are shut out.</summary>
-    /// <param name="producerId">That it has; −1: none.</param>
-    /// <param name="freshProducerId">That nobody has; −1: none is at hand.</param>
+    /// <summary>InitProducerId: bumps the epoch, which fences earlier instances.</summary>
+    /// <param name="producerId">The producer's current ID, or −1.</param>
+    /// <param name="freshProducerId">A newly allocated producer ID, or −1.</param>
     public TransactionStep Begin(TimeSpan timeout, long producerId, short epoch, long freshProducerId, long now)
     {
         if (IsEnding)
@@ -112,7 +111,7 @@ internal sealed record TransactionState(
         : TransactionError.InvalidTransactionState;
 
     /// <summary>The producer ends its transaction.</summary>
-    /// <param name="rises">Its epoch rises, so that nothing of this transaction can be taken for a part of the next one.</param>
+    /// <param name="rises">Bumps the epoch, so that a late request of this transaction cannot become part of the next one.</param>
     /// <param name="freshProducerId">As for <see cref="Begin"/>.</param>
     public TransactionStep End(long producerId, short epoch, bool isCommitted, bool rises, long freshProducerId, long now)
     {
@@ -154,11 +153,11 @@ internal sealed record TransactionState(
         return new TransactionStep(TransactionError.None, ending.Partitions.IsEmpty ? ending.Complete(now) : ending);
     }
 
-    /// <summary>Whoever has begun it is shut out, and it is aborted.</summary>
+    /// <summary>Aborts the transaction and fences its producer.</summary>
     public TransactionState Abort(long now) =>
         this with { Status = TransactionStatus.PrepareAbort, Epoch = (short)Math.Min(Epoch + 1, short.MaxValue), UpdatedAt = now, HasRisen = false };
 
-    /// <summary>All partitions know how it ended.</summary>
+    /// <summary>Completes the transaction after all markers are written.</summary>
     public TransactionState Complete(long now) => this with
     {
         Status = IsCommitted ? TransactionStatus.CompleteCommit : TransactionStatus.CompleteAbort,
@@ -178,8 +177,8 @@ internal sealed record TransactionState(
         : TransactionError.None;
 }
 
-/// <summary>What a command comes to.</summary>
-/// <param name="Next">To be stored before it is answered; null: nothing changes.</param>
+/// <summary>The result of a command.</summary>
+/// <param name="Next">The state to store before responding; null if nothing changes.</param>
 internal readonly record struct TransactionStep(TransactionError Error, TransactionState? Next = null)
 {
     public static implicit operator TransactionStep(TransactionError error) => new(error);

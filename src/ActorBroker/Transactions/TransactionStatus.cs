@@ -1,14 +1,14 @@
 namespace ActorBroker.Transactions;
 
-/// <summary>How far a transactional id's transaction is. The numbers are stored, and are Kafka's.</summary>
+/// <summary>The state of a transactional ID's transaction. The values are stored, and match Kafka's.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public enum TransactionStatus : sbyte
 {
-    /// <summary>There was none yet, or the producer has begun anew.</summary>
+    /// <summary>No transaction has begun since InitProducerId.</summary>
     Empty = 0,
     Ongoing = 1,
 
-    /// <summary>It is decided, and its partitions are being told.</summary>
+    /// <summary>The commit is decided, and its markers are being written.</summary>
     PrepareCommit = 2,
     PrepareAbort = 3,
     CompleteCommit = 4,

@@ -11,13 +11,12 @@ using Akka.Actor;
 
 namespace ActorBroker.Transactions;
 
-/// <summary>Knows which node coordinates a transactional id, sends commands to the coordinators of this node, and stands between them and the partitions, wherever these
-/// are.</summary>
+/// <summary>Finds the coordinator of a transactional ID and routes commands to the coordinators on this node. Relays markers and transaction checks between coordinators and partition leaders.</summary>
 internal sealed class TransactionsActor : CoordinatorsActor
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Who asks is answered within this time; partitions that were told nothing by then are told again by the coordinator.</summary>
+    /// <summary>A check fails after this time. An unacknowledged marker is dropped, and the coordinator resends it.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private readonly TransactionSettings _settings;
@@ -27,12 +26,12 @@ internal sealed class TransactionsActor : CoordinatorsActor
     private readonly IActorRef _transport;
     private readonly Dictionary<long, (Action<TransactionError> Answer, TimeSpan Since)> _questions = [];
 
-    /// <summary>Questions of partitions here that other nodes have to answer: their node may die, and another one coordinate.</summary>
+    /// <summary>Checks that were sent to other nodes, kept so that they can be resent if the coordinator changes.</summary>
     private readonly Dictionary<long, (NodeId Asked, CheckTransaction Question)> _askedOthers = [];
     private readonly Dictionary<long, (TellPartitions Tell, TopicPartition Partition, IActorRef Coordinator, TimeSpan Since)> _told = [];
     private long _calls;
 
-    /// <param name="groups">The node's <see cref="GroupsActor"/>: positions that were committed in a transaction are its business.</param>
+    /// <param name="groups">The node's <see cref="GroupsActor"/>, which writes the markers for transactional offset commits.</param>
     public TransactionsActor(
         NodeId node, TransactionSettings settings, IClusterMetadata metadata, PartitionDirectory directory, TimeProvider clock,
         IActorRef groups, IActorRef transport)
@@ -48,12 +47,12 @@ internal sealed class TransactionsActor : CoordinatorsActor
         Receive<TellPartitions>(OnTell);
         Receive<PartitionsTold>(told => FindHere(told.TransactionalId)?.Tell(told));
         Receive<Appended>(appended => OnTold(appended.Id.Call, isDone: true));
-        Receive<AppendRefused>(refused => OnTold(refused.Id.Call, refused.Error == AppendError.InvalidProducerEpoch));    // somebody newer has taken over there
+        Receive<AppendRefused>(refused => OnTold(refused.Id.Call, refused.Error == AppendError.InvalidProducerEpoch));    // the partition already has a newer producer epoch
         Receive<TopicReady>(ready => OnTold(ready.Id.Call, isDone: false));
         Receive<ControllerRefused>(refused => OnTold(refused.Id.Call, refused.Error == ControllerError.UnknownTopic));
         Receive<SweepTick>(_ => Sweep());
         Receive<CoordinateAll>(_ => CoordinateAll());
-        Receive<LeaderElected>(elected => Find(elected.Partition));    // transactions may be open there, or decided, whose producers never come back
+        Receive<LeaderElected>(elected => Find(elected.Partition));    // load at once: open or decided transactions must end even if their producers never return
     }
 
     private TimeSpan Now => _clock.GetElapsedTime(0, _clock.GetTimestamp());
@@ -83,7 +82,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
         listed.Select(each => each.Error).FirstOrDefault(error => error != TransactionError.None, isWhole ? TransactionError.None : TransactionError.CoordinatorNotAvailable),
         [.. listed.SelectMany(each => each.Transactions).OrderBy(each => each.TransactionalId, StringComparer.Ordinal)]));
 
-    /// <summary>A partition of this node asks; the coordinator may be on another one.</summary>
+    /// <summary>Handles a local partition's check. The coordinator may be on another node.</summary>
     private void OnCheck(CheckTransaction question)
     {
         var (partition, transaction) = (Sender, question.Transaction);
@@ -159,7 +158,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
         _ => AppendError.CoordinatorBusy,
     };
 
-    /// <summary>A coordinator, of this node or another one, has partitions told how a transaction ended. Those that others lead go there.</summary>
+    /// <summary>Writes markers to local partitions. A local coordinator's markers for remote partitions are forwarded to their leaders.</summary>
     private void OnTell(TellPartitions tell)
     {
         var isOwn = Sender.Path.Parent.Equals(Self.Path);
@@ -179,7 +178,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
         }
     }
 
-    /// <summary>This node for a topic that is not known here.</summary>
+    /// <summary>The partition's leader; this node if the partition is unknown here.</summary>
     private NodeId LeaderOf(TopicPartition partition) =>
         Metadata.Current.Topic(partition.Topic) is { } topic && partition.Partition < topic.Partitions.Length ? LeaderOf(topic, topic.Partitions[partition.Partition]) : Node;
 
@@ -188,7 +187,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
         var id = new RequestId(++_calls, 0);
         if (Metadata.Current.Partition(partition) is null)
         {
-            // Deleted, or a node that has just started does not know it yet: who leads the metadata knows which.
+            // The topic is deleted, or this node's metadata is stale. The controller can tell which.
             Metadata.Controller.Tell(new ConfigureTopic(id, partition.Topic, [], IsWhole: false, ValidateOnly: true), Self);
         }
         else if (partition.Topic == TopicNames.ConsumerOffsets)
