@@ -41,7 +41,7 @@ internal sealed class DiskFile : ILogFile
                 }
                 catch (Exception cause) when (IsRefusal(cause))
                 {
-                    if (!IsResting(handle)) throw DiskFiles.Refusal("see the length of", Path, cause);
+                    if (!IsResting(handle)) throw DiskFiles.Refusal("get the length of", Path, cause);
                 }
             }
         }
@@ -61,7 +61,7 @@ internal sealed class DiskFile : ILogFile
                 }
                 catch (Exception cause) when (IsRefusal(cause))
                 {
-                    if (!IsResting(handle)) throw DiskFiles.Refusal("see the last change of", Path, cause);
+                    if (!IsResting(handle)) throw DiskFiles.Refusal("get the modification time of", Path, cause);
                 }
             }
         }

@@ -29,7 +29,7 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
     {
         (Node, _topic, _partitions, Metadata, _directory) = (node, topic, partitions, metadata, directory);
         Receive<PrepareCoordinator>(OnPrepare);
-        Receive<TopicReady>(ready => ready.Id == default, _ => AnswerWaiting($"{topic} is not known here yet"));
+        Receive<TopicReady>(ready => ready.Id == default, _ => AnswerWaiting($"{topic} is not in this node's metadata yet"));
         Receive<ControllerRefused>(refused => refused.Id == default, refused => AnswerWaiting(refused.Message));
         Receive<CheckTick>(_ => OnCheck());
     }
@@ -167,7 +167,7 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
         var leader = LeaderOf(topic, command.Key);
         client.Tell(leader != NodeId.None
             ? new CoordinatorReady(command.Id, leader)
-            : new CoordinatorMissing(command.Id, $"{topic.Name}-{PartitionFor(command.Key, topic.Partitions.Length)}, which keeps it, has no leader now"));
+            : new CoordinatorMissing(command.Id, $"{topic.Name}-{PartitionFor(command.Key, topic.Partitions.Length)}, which stores the coordinator state, has no leader now"));
     }
 
     private PartitionRoute? LeaderHere(TopicPartition partition) => _directory.FindLeader(partition) is { Fenced: null } leader ? leader : null;

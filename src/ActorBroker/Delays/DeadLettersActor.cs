@@ -36,7 +36,7 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
         Receive<PassDeadLetters>(OnPass);
         Receive<DeadLettersPassed>(passed => Answer(passed.Call, passed.Problem));
         Receive<Appended>(appended => Answer(appended.Id, null));
-        Receive<AppendRefused>(refused => Answer(refused.Id, $"the dead-letter topic refuses them: {refused.Error}"));
+        Receive<AppendRefused>(refused => Answer(refused.Id, $"the dead-letter topic rejected the batch: {refused.Error}"));
         Receive<CallExpired>(expired => _calls.Remove(expired.Call));
     }
 

@@ -103,7 +103,7 @@ internal sealed class DeliveryRules
 
         if (wishes.DeadLetterOf.Span.SequenceEqual(_group))
         {
-            return $"is a dead letter of this group, and would loop forever between it and {_topic}: to replay it, take off its {DeadLetterHeaders.Prefix}* headers";
+            return $"is a dead letter of this group, and would loop forever between it and {_topic}: to replay it, remove its {DeadLetterHeaders.Prefix}* headers";
         }
 
         if (wishes.GivesUp || attempt >= _retryDelaysMs.Length)

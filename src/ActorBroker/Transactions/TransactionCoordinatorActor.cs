@@ -366,7 +366,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             }
             else if (entry is { IsStoring: false, State.Status: TransactionStatus.Ongoing } && now - entry.OpenedAt > entry.State.Timeout)
             {
-                Log.Info("Transaction of {0} takes longer than its {1}: it is aborted", entry.Id, entry.State.Timeout);
+                Log.Info("Aborting the transaction of {0}: it exceeded its timeout of {1}", entry.Id, entry.State.Timeout);
                 AbortLate(entry, wallNow);
             }
         }

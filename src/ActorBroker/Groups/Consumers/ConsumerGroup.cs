@@ -319,7 +319,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     {
         if (command.Assignor is { } assignor && !settings.Consumers.Assignors.Contains(assignor))
         {
-            return (GroupError.UnsupportedAssignor, $"there is no assignor {assignor}: use one of {string.Join(", ", settings.Consumers.Assignors)}");
+            return (GroupError.UnsupportedAssignor, $"assignor {assignor} is not supported: use one of {string.Join(", ", settings.Consumers.Assignors)}");
         }
 
         var member = Find(command.MemberId);

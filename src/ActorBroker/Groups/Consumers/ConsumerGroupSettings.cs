@@ -31,7 +31,7 @@ public sealed record ConsumerGroupSettings(TimeSpan HeartbeatIntervalMin, TimeSp
             SessionTimeout: at.Duration("session-timeout", intervalMax, TimeSpan.FromDays(1)),
             assignors.Length > 0 && assignors.All(name => PartitionAssignors.Find(name) is not null)
                 ? [.. assignors]
-                : throw at.Wrong("assignors", "is not a list of some of: uniform, range"));
+                : throw at.Wrong("assignors", "must list one or more of: uniform, range"));
     }
 
     /// <summary>A member's heartbeat interval. It is shorter in small groups, because partitions move only with heartbeats.</summary>

@@ -53,7 +53,7 @@ internal static class GroupConversion
         if (members.Length > 0)
         {
             classic.Resume(now);
-            classic.History?.Because("its last member of the new protocol has gone, and it is a classic group again");
+            classic.History?.Because("its last member of the new protocol left, so it was converted to a classic group");
             classic.Rebalance(now);
         }
     }
