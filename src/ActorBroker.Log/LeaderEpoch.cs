@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace ActorBroker.Log;
 
-/// <summary>Number of a partition's leadership: 0 … 2^31−1, rising; the Raft term. <see cref="None"/> where no leader is known.</summary>
+/// <summary>A partition's leader epoch, which is its Raft term: 0 … 2^31−1, or <see cref="None"/> if no leader is known.</summary>
 public readonly record struct LeaderEpoch(int Value) : IComparable<LeaderEpoch>
 {
     public static readonly LeaderEpoch Zero = new(0);

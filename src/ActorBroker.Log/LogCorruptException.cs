@@ -1,8 +1,7 @@
 namespace ActorBroker.Log;
 
 /// <summary>
-/// Bytes that were complete and durable once are damaged: in the middle of a log, not at its tail. Nothing is cut or skipped; the partition
-/// stays offline until an operator intervenes.
+/// Data that was once durable is corrupt, as opposed to a torn tail. Nothing is truncated or skipped; the partition stays offline until an operator intervenes.
 /// </summary>
 public sealed class LogCorruptException(string path, long position, string reason)
     : LogIOException($"{path}: damaged at byte {position}: {reason}. Nothing was changed. Restore the file from a backup, or delete the partition.", path)

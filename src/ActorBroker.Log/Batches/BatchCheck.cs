@@ -4,8 +4,7 @@ namespace ActorBroker.Log;
 /// <remarks>Follows Kafka's produce rules for magic 2. The protocol layer maps each error to a Kafka error code.</remarks>
 public static class BatchCheck
 {
-    /// <summary>Checks the records field of one partition of a produce request, down to the last record, without keeping what it unpacks.
-    /// Never throws; allocates nothing for a plain batch, and little for a compressed one.</summary>
+    /// <summary>Validates one partition's records field of a produce request, including every record. Never throws; allocates nothing for an uncompressed batch, and little for a compressed one.</summary>
     /// <param name="records">Must be exactly one batch.</param>
     /// <param name="batchBytesMax">Largest whole batch accepted, in bytes. What it holds may be up to
     /// <see cref="RecordReader.DecompressedBytesMax"/>.</param>
@@ -44,7 +43,7 @@ public static class BatchCheck
         if (batch.RecordCount == 0 || batch.RecordCount != (long)batch.LastOffsetDelta + 1) return BatchError.BadRecordCount;
         if (batch.IsControl) return BatchError.ControlBatch;
 
-        // Only the producer id tells whether there is a producer: without one, some clients write epoch 0 and sequence 0.
+        // Only the producer ID is reliable: without one, some clients still write epoch 0 and sequence 0.
         if (batch.ProducerId >= 0 && (batch.BaseSequence < 0 || batch.ProducerEpoch < 0)) return BatchError.BadSequence;
         if (batch.ProducerId < 0 && batch.IsTransactional) return BatchError.BadSequence;
         return batch.Codec <= CompressionCodec.Zstd ? BatchError.None : BatchError.UnknownCodec;

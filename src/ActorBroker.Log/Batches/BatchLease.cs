@@ -19,7 +19,7 @@ public sealed class BatchLease : IDisposable
     public int Length => _length;
 
     /// <summary>The bytes; writable, because offsets are stamped in place.</summary>
-    /// <exception cref="ObjectDisposedException">The lease was given back.</exception>
+    /// <exception cref="ObjectDisposedException">The lease is disposed.</exception>
     public Memory<byte> Bytes => (_buffer ?? throw new ObjectDisposedException(nameof(BatchLease))).AsMemory(_start, _length);
 
     /// <summary>A pooled copy of <paramref name="batch"/>.</summary>
@@ -30,7 +30,7 @@ public sealed class BatchLease : IDisposable
         return new BatchLease(buffer, batch.Length);
     }
 
-    /// <summary>Takes over a buffer rented from <see cref="ArrayPool{T}.Shared"/>, of which the first <paramref name="length"/> bytes count.</summary>
+    /// <summary>Takes ownership of a buffer from <see cref="ArrayPool{T}.Shared"/> with <paramref name="length"/> valid bytes.</summary>
     public static BatchLease Over(byte[] rented, int length)
     {
         Check.AtMost(length, rented.Length);
@@ -38,7 +38,7 @@ public sealed class BatchLease : IDisposable
     }
 
     /// <summary>Another lease of the same bytes, which neither owner may change from then on.</summary>
-    /// <exception cref="ObjectDisposedException">The lease was given back.</exception>
+    /// <exception cref="ObjectDisposedException">The lease is disposed.</exception>
     public BatchLease Share()
     {
         ObjectDisposedException.ThrowIf(_buffer is null, this);

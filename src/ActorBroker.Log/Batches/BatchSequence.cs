@@ -1,7 +1,7 @@
 namespace ActorBroker.Log;
 
-/// <summary>Walks batches that lie back to back, as in a fetch response. Allocates nothing, never throws.</summary>
-/// <remarks>Servers slice by bytes, so the last batch may be cut off anywhere: that ends the walk without an error.
+/// <summary>Iterates over consecutive batches, as in a fetch response. Allocates nothing and never throws.</summary>
+/// <remarks>A response may end with a partial batch, which ends the iteration without an error.
 /// <code>
 /// var batches = new BatchSequence(bytes, batchBytesMax);
 /// while (batches.MoveNext()) Use(batches.Current);
@@ -26,7 +26,7 @@ public ref struct BatchSequence
     /// <summary>Why the walk ended early; <see cref="BatchError.None"/> at the end of the bytes and at a cut tail.</summary>
     public BatchError Error { get; private set; }
 
-    /// <summary>Bytes of the whole, good batches so far; what is behind them is a cut tail or damaged.</summary>
+    /// <summary>The size of the valid batches so far. Any bytes after the last one are partial or corrupt.</summary>
     public int BytesRead { get; private set; }
 
     /// <summary>Steps to the next whole batch. False at the end, at a cut tail, and from the first error on.</summary>

@@ -3,7 +3,7 @@ using static ActorBroker.Log.BatchHeaderLayout;
 
 namespace ActorBroker.Log;
 
-/// <summary>One record batch (magic 2) seen in place. Big endian; layout in README, "Batch".</summary>
+/// <summary>A zero-copy view of one record batch (magic 2). Big endian; layout in README, "Batch".</summary>
 /// <remarks>Valid as long as the bytes under it are. Allocates nothing. The properties never throw, except
 /// <see cref="Payload"/> of a batch that is not whole.</remarks>
 public readonly ref struct BatchView
@@ -60,7 +60,7 @@ public readonly ref struct BatchView
     /// <summary>Last offset minus base offset: 0 or more.</summary>
     public int LastOffsetDelta => BinaryPrimitives.ReadInt32BigEndian(_bytes[LastOffsetDeltaAt..]);
 
-    /// <summary>Offset of the last record as first written. Wraps when the base offset is hostile: check that offsets rise.</summary>
+    /// <summary>The last offset before any compaction. May overflow for a malicious base offset, so check that offsets increase.</summary>
     public Offset LastOffset => new(unchecked(BaseOffset.Value + LastOffsetDelta));
 
     /// <summary>The offset after this batch, where reading continues.</summary>
@@ -88,7 +88,7 @@ public readonly ref struct BatchView
     /// <summary>Written by brokers only (transaction markers, leader changes); consumers skip its records but count its offsets.</summary>
     public bool IsControl => HasBit(ControlBit);
 
-    /// <summary>Compaction put the time after which tombstones and markers may go into <see cref="BaseTimestamp"/>.</summary>
+    /// <summary>Whether <see cref="BaseTimestamp"/> is the delete horizon, after which tombstones and markers may be removed.</summary>
     public bool HasDeleteHorizon => HasBit(DeleteHorizonBit);
 
     /// <summary>Milliseconds since 1970, UTC; what the records' timestamp deltas count from. −1 in an empty batch.</summary>

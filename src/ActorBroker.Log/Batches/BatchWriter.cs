@@ -15,9 +15,7 @@ public sealed class BatchWriter
     private long _maxTimestamp = -1;
     private int _lastDelta = -1;
 
-    /// <summary>A writer with the header of another batch, for writing some of its records again (compaction, recompression): the
-    /// offsets it covers, epoch, codec, producer, timestamp rule and bits are kept. Add the records with
-    /// <see cref="Add(Record)"/>.</summary>
+    /// <summary>A writer with another batch's header fields, for rewriting some of its records with <see cref="Add(Record)"/>. Keeps the offset range, epoch, codec, producer, timestamp type and flags.</summary>
     public static BatchWriter Like(BatchView batch) => new()
     {
         BaseOffset = batch.BaseOffset,
@@ -50,8 +48,7 @@ public sealed class BatchWriter
     /// them.</summary>
     public long? MaxTimestamp { get; set; }
 
-    /// <summary>Milliseconds since 1970, UTC, after which tombstones and markers may go; takes the place of the base timestamp.
-    /// Set before the first record.</summary>
+    /// <summary>When tombstones and markers may be removed, in milliseconds since 1970, UTC. Stored as the base timestamp; set it before adding records.</summary>
     public long? DeleteHorizon { get; set; }
 
     public bool IsTransactional { get; set; }
@@ -70,8 +67,8 @@ public sealed class BatchWriter
     /// <summary>Size of the whole batch if it were taken now, before compression.</summary>
     public int SizeInBytes => checked(PayloadAt + _payload.WrittenCount);
 
-    /// <summary>Adds a record behind the last one, at the next offset.</summary>
-    /// <param name="timestampMs">Milliseconds since 1970, UTC; need not rise.</param>
+    /// <summary>Appends a record at the next offset.</summary>
+    /// <param name="timestampMs">Milliseconds since 1970, UTC; may be out of order.</param>
     public void Add(long timestampMs, NullableBytes key, NullableBytes value, IReadOnlyList<RecordHeader>? headers = null)
     {
         if (headers is null || headers.Count == 0)
@@ -93,14 +90,14 @@ public sealed class BatchWriter
         Add(checked((int)(record.Offset - BaseOffset)), record.Timestamp, record.Key, record.Value, record.HeaderSection);
     }
 
-    /// <summary>Forgets the records; the header's properties stay.</summary>
+    /// <summary>Removes the records and keeps the header properties.</summary>
     public void Clear()
     {
         _payload.ResetWrittenCount();
         (_baseTimestamp, _maxTimestamp, _lastDelta, Count) = (-1, -1, -1, 0);
     }
 
-    /// <summary>The batch as an array of its own.</summary>
+    /// <summary>The batch as a new array.</summary>
     public byte[] ToArray()
     {
         if (Codec == CompressionCodec.None || Count == 0) return ToArray(_payload.WrittenSpan);

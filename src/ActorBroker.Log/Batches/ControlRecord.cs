@@ -11,11 +11,10 @@ public static class ControlRecord
     private const int KeyBytes = 4;
     private const int EndMarkerBytes = 6;
 
-    /// <summary>With a number behind what Kafka writes, which other readers pass over.</summary>
+    /// <summary>Kafka's marker followed by a transaction number, which other readers ignore.</summary>
     private const int NumberedMarkerBytes = EndMarkerBytes + sizeof(long);
 
-    /// <summary>The type in the key of a control batch's record. False when the key is too short to have one; the type may be a
-    /// number without a name, which is to be ignored.</summary>
+    /// <summary>Reads the type from a control record's key; false if the key is too short. Callers must ignore unknown types.</summary>
     public static bool TryReadType(Record record, out ControlType type)
     {
         var key = record.Key.Span;

@@ -1,12 +1,12 @@
 namespace ActorBroker.Log;
 
-/// <summary>What a control batch says. The numbers are those of the record key; others are ignored by readers.</summary>
+/// <summary>The type in a control record's key. Readers ignore unknown types.</summary>
 public enum ControlType : short
 {
-    /// <summary>The producer's open transaction in this partition ended: its records are not to be shown.</summary>
+    /// <summary>Aborts the producer's open transaction in this partition.</summary>
     Abort = 0,
 
-    /// <summary>The producer's open transaction in this partition ended: its records are to be shown.</summary>
+    /// <summary>Commits the producer's open transaction in this partition.</summary>
     Commit = 1,
 
     /// <summary>A new leader began its epoch.</summary>

@@ -5,9 +5,7 @@ using System.Runtime.CompilerServices;
 namespace ActorBroker.Log;
 
 /// <summary>CRC-32C (Castagnoli, reflected 0x82f63b78, initial and final xor all ones): the checksum of record batches.</summary>
-/// <remarks>The processor's instruction takes eight bytes, with a latency of three steps and a start each step. So longer input goes
-/// through in three lanes side by side, which are joined by moving a lane's checksum over the zero bytes that the next stands
-/// for.</remarks>
+/// <remarks>The CPU instruction processes eight bytes with a latency of three cycles and a throughput of one per cycle. Long input is therefore split into three interleaved lanes, which are combined by advancing each lane's checksum over zero bytes.</remarks>
 public static class Crc32C
 {
     private const int LaneBytes = 512;

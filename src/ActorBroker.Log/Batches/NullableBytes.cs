@@ -1,6 +1,6 @@
 namespace ActorBroker.Log;
 
-/// <summary>Bytes or null, which differ from no bytes: a key or a value of a record.</summary>
+/// <summary>A record's key or value: bytes or null, which is distinct from empty.</summary>
 /// <remarks>Converts from <c>byte[]?</c>, <c>null</c> and spans, so that callers pass what they have.</remarks>
 public readonly ref struct NullableBytes
 {

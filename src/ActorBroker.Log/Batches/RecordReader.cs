@@ -73,12 +73,12 @@ public ref struct RecordReader
     /// <summary>For <c>foreach</c>, which walks a copy: use <see cref="MoveNext"/> directly where the error matters.</summary>
     public readonly RecordReader GetEnumerator() => this;
 
-    /// <summary>Gives the decompression buffer back; a second dispose is harmless. Records read before are invalid afterwards.</summary>
+    /// <summary>Returns the decompression buffer, which invalidates the records that were read. Idempotent.</summary>
     public readonly void Dispose() => _decompressed?.Dispose();
 
     private readonly Offset OffsetOf(in RecordLayout record) => new(unchecked(_batch.BaseOffset.Value + record.OffsetDelta));
 
-    // Deltas count from the base timestamp also where compaction has put the delete horizon there.
+    // Deltas are relative to the base timestamp, even if it holds the delete horizon.
     private readonly long TimestampOf(in RecordLayout record) => _batch.TimestampType == TimestampType.LogAppendTime
         ? _batch.MaxTimestamp
         : unchecked(_batch.BaseTimestamp + record.TimestampDelta);

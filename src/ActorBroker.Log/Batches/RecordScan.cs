@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace ActorBroker.Log;
 
-/// <summary>What a scan does with each record. A struct, so that the scan is compiled for it.</summary>
+/// <summary>Receives each record of a scan. Implemented by structs, so that the scan is specialized for each.</summary>
 internal interface IRecordVisitor
 {
     /// <returns>False to end the scan.</returns>
@@ -66,7 +66,7 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
         }
     }
 
-    /// <summary>Steps over the records that lie in the piece as a whole.</summary>
+    /// <summary>Scans the records that are entirely inside the chunk.</summary>
     private bool StepOverWhole(ReadOnlySpan<byte> piece, ref int at)
     {
         while (_recordsLeft > 0)
@@ -107,7 +107,7 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
         return true;
     }
 
-    /// <summary>Reads a number of up to three bytes where as many are there.</summary>
+    /// <summary>Reads a varint of up to three bytes, if at least three bytes remain.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryReadShort(ReadOnlySpan<byte> bytes, ref int at, out int value)
     {
@@ -151,7 +151,7 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
         return _visitor.Visit(offsetDelta, timestampDelta, hasKey);
     }
 
-    /// <summary>Steps over one record part by part; keys and values are passed by as they come.</summary>
+    /// <summary>Scans one record field by field, skipping keys and values across chunks.</summary>
     private Step StepOverParts(ReadOnlySpan<byte> piece, ref int at)
     {
         while (true)

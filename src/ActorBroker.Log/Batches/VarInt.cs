@@ -8,7 +8,7 @@ internal static class VarInt
     public const int BytesMax32 = 5;
     public const int BytesMax64 = 10;
 
-    /// <summary>Reads a zigzag int at <paramref name="at"/> and moves it behind. False when it is cut off or longer than an int.</summary>
+    /// <summary>Reads a zigzag int and advances <paramref name="at"/>. Returns false if it is truncated or overflows.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> bytes, ref int at, out int value)
     {
@@ -24,7 +24,7 @@ internal static class VarInt
         return read;
     }
 
-    /// <summary>As the other, for a zigzag long.</summary>
+    /// <summary>The same for a zigzag long.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static bool TryRead(ReadOnlySpan<byte> bytes, ref int at, out long value)
     {

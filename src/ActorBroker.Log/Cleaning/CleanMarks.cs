@@ -28,7 +28,7 @@ internal sealed class CleanMarks(ILogFiles files, string folder)
         }
     }
 
-    /// <summary>The first tombstone that was left; <see cref="Offset.None"/>: there was none.</summary>
+    /// <summary>The first retained tombstone, or <see cref="Offset.None"/>.</summary>
     public Offset FirstTombstone
     {
         get
@@ -79,7 +79,7 @@ internal sealed class CleanMarks(ILogFiles files, string folder)
         (_isLoaded, _to, _firstTombstone) = (true, Offset.Zero, Offset.None);
     }
 
-    /// <summary>Drops the moment that is closest before the next one.</summary>
+    /// <summary>Drops the entry that is closest in time to its successor.</summary>
     private void ForgetOne()
     {
         var (least, index) = (long.MaxValue, 0);

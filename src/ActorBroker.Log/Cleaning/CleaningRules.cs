@@ -1,6 +1,6 @@
 namespace ActorBroker.Log;
 
-/// <summary>When a log is compacted, and what may go then.</summary>
+/// <summary>When a log is compacted, and what compaction may remove.</summary>
 /// <param name="DirtyRatioMin">The uncompacted fraction of the log, from 0 to 1, that triggers compaction.</param>
 /// <param name="LagMin">Younger records stay, superseded or not.</param>
 /// <param name="LagMax">A segment with a record older than this is compacted whatever the ratio is; null: no age suffices.</param>

@@ -37,8 +37,8 @@ internal sealed class EpochHistory(ILogFiles files, string folder)
         IsDirty = HasUnsavedEpoch = true;
     }
 
-    /// <summary>Answers OffsetForLeaderEpoch: largest known epoch not above <paramref name="requested"/> and where it ends.</summary>
-    /// <remarks>Source: KIP-101, KIP-279. Below all known epochs the answer is the request itself and the first start.</remarks>
+    /// <summary>OffsetForLeaderEpoch: the largest known epoch not above <paramref name="requested"/>, and its end offset.</summary>
+    /// <remarks>See KIP-101 and KIP-279. Below all known epochs, returns the requested epoch and the first start offset.</remarks>
     public EpochEnd EndOf(LeaderEpoch requested, Offset logEnd)
     {
         if (requested == LeaderEpoch.None || _entries.Count == 0 || requested > Last) return new EpochEnd(LeaderEpoch.None, Offset.None);

@@ -2,7 +2,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Log;
 
-/// <summary>Whether the indexes of a segment that was sealed are as sealing leaves them; a handful of reads.</summary>
+/// <summary>A quick consistency check of a sealed segment's indexes.</summary>
 internal static class IndexCheck
 {
     /// <summary>True when both files are there and whole, the last offset entry names a batch, from which the last batch of the

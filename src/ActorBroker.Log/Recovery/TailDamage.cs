@@ -34,10 +34,8 @@ internal static class TailDamage
         throw new LogCorruptException(file.Path, position, $"{problem}; segments follow this one");
     }
 
-    /// <summary>Position of the first valid batch behind a damaged one, −1 when there is none.</summary>
-    /// <remarks>A value may hold bytes that look like a batch: so its offset must be higher, its CRC right, and at its end there must
-    /// be the next batch or the end of the file. A value may also hold a whole log, copied from elsewhere: so within the damaged batch, as far as
-    /// its header is whole, only the batch that follows it counts.</remarks>
+    /// <summary>The position of the first valid batch after a damaged one, or −1.</summary>
+    /// <remarks>A record value may look like a batch, so a candidate needs a higher offset and a valid CRC, and must be followed by another batch or the end of the file. A value may even hold a copied log, so inside a damaged batch with an intact header only the next expected offset is accepted.</remarks>
     private static int FindLaterBatch(ILogFile file, int size, int position, Offset expected)
     {
         const int ChunkBytes = BatchWalk.SequentialChunkBytes;
@@ -68,7 +66,7 @@ internal static class TailDamage
         }
     }
 
-    /// <summary>Where the damaged batch ends and which offset follows it, as its header says.</summary>
+    /// <summary>The end position and next offset of the damaged batch, according to its header.</summary>
     private static (long End, Offset Next) Extent(ILogFile file, int position, Offset expected)
     {
         Span<byte> bytes = stackalloc byte[BatchView.HeaderBytes];
@@ -124,7 +122,7 @@ internal static class TailDamage
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(BatchHeaderLayout.LengthAt), left - BatchHeaderLayout.BytesBeforeLengthCounts);
         if (BatchView.Read(bytes, left, out _) == BatchError.None) return false;
 
-        // Its own length leads beyond the file: it was longer once. A length that ends inside the file was whole, and is damaged.
+        // A length beyond the end of the file means truncation. A length inside the file means a complete but corrupt batch.
         _ = file.Read(bytes.AsSpan(0, BatchView.HeaderBytes), position);
         return BatchView.ReadHeader(bytes, int.MaxValue, out var header) == BatchError.None && header.SizeInBytes > left;
     }

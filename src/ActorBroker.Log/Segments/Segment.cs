@@ -287,7 +287,7 @@ internal sealed class Segment : IDisposable
     /// <summary>The segment is the log's last again, after what followed was truncated.</summary>
     public void Unseal() => (IsSealed, _hasFlushedIndexes) = (false, false);
 
-    /// <summary>Cuts the segment at a batch border and makes that durable before anything can be appended.</summary>
+    /// <summary>Truncates the segment at a batch boundary, and flushes it before anything can be appended.</summary>
     /// <remarks>Durable at once, because otherwise the old bytes could come back under new ones after a power loss.</remarks>
     public void TruncateTo(Offset end, int position)
     {

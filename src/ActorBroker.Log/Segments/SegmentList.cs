@@ -60,7 +60,7 @@ internal sealed class SegmentList : IDisposable
         return low;
     }
 
-    /// <summary>The segment at an index, noted as in use, so that the files of the least recently read one can be closed.</summary>
+    /// <summary>Returns a segment and marks it as recently read, closing the files of the least recently read one if needed.</summary>
     public Segment ForReading(int index)
     {
         var segment = _segments[index];
@@ -114,7 +114,7 @@ internal sealed class SegmentList : IDisposable
         Remove(0);
     }
 
-    /// <summary>Deletes the last segment with its files; the one before it grows again.</summary>
+    /// <summary>Deletes the last segment and its files. The previous segment becomes active again.</summary>
     public void RemoveLast()
     {
         Check.That(_segments.Count > 1);
@@ -123,7 +123,7 @@ internal sealed class SegmentList : IDisposable
         _openForReading.Remove(Active);
     }
 
-    /// <summary>Cuts the active segment.</summary>
+    /// <summary>Truncates the active segment.</summary>
     public void TruncateActive(Offset end, int position)
     {
         SizeInBytes -= Active.SizeInBytes - position;

@@ -6,8 +6,8 @@ namespace ActorBroker.Log;
 internal sealed class HeldReader(SegmentList segments)
 {
     /// <summary>One record's entry, with one system call unless compaction has moved its batch.</summary>
-    /// <param name="buffer">Of <see cref="ArrayPool{T}.Shared"/>; exchanged when it is too small.</param>
-    /// <exception cref="LogCorruptException">The bytes are not those that were written.</exception>
+    /// <param name="buffer">From <see cref="ArrayPool{T}.Shared"/>; replaced if it is too small.</param>
+    /// <exception cref="LogCorruptException">The entry's checksum does not match.</exception>
     public HeldEntry Read(in WaitingRecord record, ref byte[] buffer)
     {
         var batch = new Offset(record.Batch);
@@ -31,7 +31,7 @@ internal sealed class HeldReader(SegmentList segments)
         return segment.Walk(segment.PositionOf(from), Offset.None, BatchWalk.NearbyChunkBytes);
     }
 
-    /// <summary>All bytes of the batch at which a walk stands, checked.</summary>
+    /// <summary>Reads the walk's current batch and verifies its CRC.</summary>
     /// <exception cref="LogCorruptException">It is damaged.</exception>
     public static BatchView Whole(scoped ref BatchWalk walk, Segment segment) =>
         walk.ReadWhole() ? walk.Current : throw new LogCorruptException(segment.Path, walk.Position, walk.Problem ?? "the batch is cut off");

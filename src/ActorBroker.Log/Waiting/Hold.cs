@@ -3,7 +3,7 @@ namespace ActorBroker.Log;
 /// <summary>Where a delayed record goes when it is due.</summary>
 public enum Destination : byte
 {
-    /// <summary>To the end of the log in which it waits.</summary>
+    /// <summary>Appended to the log that holds it.</summary>
     Partition = 0,
 
     /// <summary>To the dead-letter log; the log's owner writes it there.</summary>
@@ -13,7 +13,7 @@ public enum Destination : byte
     Nowhere = 2,
 }
 
-/// <summary>Why and for how long a record waits.</summary>
+/// <summary>The destination and due time of a delayed record.</summary>
 /// <param name="AtMs">Not before this time, in ms since 1970.</param>
 /// <param name="AfterMs">Not before so long after its batch was written, or its transaction committed; or <see cref="NoDelay"/>.</param>
 /// <param name="Cancels">Earlier records of its key that wait for the partition are not released.</param>
@@ -22,6 +22,6 @@ public readonly record struct Hold(Destination Destination, long AtMs, long Afte
     /// <summary>Ignores the arrival time, whose clock may have been ahead. Negative enough to outweigh any Unix timestamp.</summary>
     public const long NoDelay = long.MinValue / 2;
 
-    /// <param name="sinceMs">When it began to wait, in ms since 1970.</param>
+    /// <param name="sinceMs">When its batch was written or its transaction committed, in ms since 1970.</param>
     public long DueMs(long sinceMs) => Math.Max(AtMs, sinceMs + AfterMs);
 }

@@ -92,7 +92,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
 
     private void OnServe(ServeShare command)
     {
-        // Without a window nobody holds a lock, and loading one would bring back deleted offsets.
+        // Without a window no locks are held, and loading one would recreate deleted offsets.
         if (_loaded is null && _requests.Count == 0 && command is { Budget: null, Acknowledged.IsEmpty: true })
         {
             Sender.Tell(new ShareServed(command.Id));

@@ -53,7 +53,7 @@ internal static class GzipCodec
         }
     }
 
-    /// <summary>Takes plain bytes; to be ended by <see cref="Complete"/>.</summary>
+    /// <summary>Starts a compression stream. Finish it with <see cref="Complete"/>.</summary>
     /// <param name="level">1 (fast) to 9 (small), or −1: 6.</param>
     public static GZipStream Compress(int level, OutputBuffer output) => new(new BufferStream(output), new ZLibCompressionOptions { CompressionLevel = level });
 
@@ -87,7 +87,7 @@ internal static class GzipCodec
         return true;
     }
 
-    /// <summary>False when there is more than the output takes.</summary>
+    /// <summary>Returns false if the data exceeds the output limit.</summary>
     private static bool TryCopy(DeflateStream deflate, OutputBuffer output, Crc32 checksum)
     {
         Span<byte> beyond = stackalloc byte[1];

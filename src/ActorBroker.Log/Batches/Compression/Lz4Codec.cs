@@ -5,8 +5,7 @@ using BlockCodec = K4os.Compression.LZ4.LZ4Codec;
 
 namespace ActorBroker.Log;
 
-/// <summary>One LZ4 frame, its blocks by K4os. Reads every flag but dictionaries and blocks that need those before them, as Kafka does; writes what the
-/// Java client writes: blocks of 64 KiB, no checksums.</summary>
+/// <summary>One LZ4 frame, with blocks coded by K4os. Like Kafka, it supports neither dictionaries nor dependent blocks. It writes 64 KiB blocks without checksums, like the Java client.</summary>
 /// <remarks>
 /// <code>
 /// 04 22 4d 18 | FLG | BD | [content size 8] | header checksum 1 | blocks … | 00 00 00 00 | [content checksum 4]
@@ -24,7 +23,7 @@ internal static class Lz4Codec
     private const uint PlainBlockBit = 0x80000000;
     private const int WrittenBlockBytes = 64 * ByteSizes.KiB;
 
-    /// <summary>One more length byte makes 255 bytes: no block grows more than this, whatever its frame allows.</summary>
+    /// <summary>The maximum expansion ratio of a block: each length byte adds at most 255 bytes.</summary>
     private const int ExpansionMax = 255;
 
     /// <summary>Version 1, independent blocks of 64 KiB.</summary>
@@ -141,6 +140,6 @@ internal static class Lz4Codec
         return true;
     }
 
-    /// <param name="ContentBytes">Null: the frame does not say.</param>
+    /// <param name="ContentBytes">Null if the frame does not declare it.</param>
     private readonly record struct Frame(int BlockBytesMax, bool IsIndependent, bool HasBlockChecksum, bool HasContentChecksum, ulong? ContentBytes);
 }

@@ -16,7 +16,7 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     private byte[] _bytes;
     private int _dropped;
 
-    /// <param name="bytesMax">Bound on what may be written, whatever the input says.</param>
+    /// <param name="bytesMax">The output limit, regardless of the size that the input declares.</param>
     /// <param name="expectedBytes">A guess at the size, to save growing.</param>
     public OutputBuffer(int bytesMax, int expectedBytes = 0)
     {
@@ -25,9 +25,9 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
         _bytes = ArrayPool<byte>.Shared.Rent(Math.Max(BytesMin, Math.Min(expectedBytes, bytesMax)));
     }
 
-    /// <param name="bytesMax">Bound on what may be written, whatever the input says.</param>
+    /// <param name="bytesMax">The output limit, regardless of the size that the input declares.</param>
     /// <param name="expectedBytes">A guess at the size, to save growing.</param>
-    /// <param name="target">Gets all of it; <see cref="Complete"/> gives it the last piece.</param>
+    /// <param name="target">Receives the output; <see cref="Complete"/> passes it the last chunk.</param>
     public OutputBuffer(int bytesMax, int expectedBytes, IPlainTarget target) : this(bytesMax, Math.Min(expectedBytes, WindowBytes)) => _target = target;
 
     /// <summary>Whether the output is streamed to a target.</summary>
@@ -63,7 +63,7 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
         return true;
     }
 
-    /// <summary>Appends bytes; false when that is above the bound, or the target wants no more.</summary>
+    /// <summary>Appends bytes. Returns false if that exceeds the limit or the target has stopped.</summary>
     public bool TryWrite(ReadOnlySpan<byte> bytes)
     {
         if (!TryReserve(bytes.Length)) return false;

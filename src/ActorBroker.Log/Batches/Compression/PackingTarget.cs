@@ -2,7 +2,7 @@ using System.IO.Compression;
 
 namespace ActorBroker.Log;
 
-/// <summary>Compresses bytes that come in one piece, or in many as another codec unpacks them, into one stream.</summary>
+/// <summary>Compresses one or more chunks, such as the output of another codec, into one stream.</summary>
 /// <remarks>Owner: one call of <see cref="PayloadCodec"/>.</remarks>
 /// <param name="plainBytes">The total uncompressed size.</param>
 /// <param name="bytesMax">Compression stops once the output exceeds this size.</param>

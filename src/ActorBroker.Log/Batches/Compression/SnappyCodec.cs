@@ -4,8 +4,7 @@ using Snappier;
 
 namespace ActorBroker.Log;
 
-/// <summary>Snappy, its blocks by Snappier: the raw block, and the xerial stream that the Java client writes. Readers take both, told apart
-/// by the first bytes.</summary>
+/// <summary>Snappy via Snappier. Reads raw blocks and the Java client's xerial streams, distinguished by their first bytes.</summary>
 /// <remarks>xerial: 82 "SNAPPY" 00, int32 version 1, int32 compatible version 1, then chunks of int32 size (big endian) and raw
 /// block.</remarks>
 internal static class SnappyCodec
@@ -13,7 +12,7 @@ internal static class SnappyCodec
     private const int XerialMagicBytes = 8;
     private const int XerialChunkBytes = 32 * ByteSizes.KiB;   // what the Java library uses
 
-    /// <summary>A copy makes at most 64 bytes out of 3; a block that claims more per byte is refused before memory is spent on it.</summary>
+    /// <summary>A copy expands 3 bytes to at most 64. A block that declares a higher ratio is rejected before memory is allocated.</summary>
     private const int ExpansionMax = 22;
 
     private static ReadOnlySpan<byte> XerialHeader => [0x82, (byte)'S', (byte)'N', (byte)'A', (byte)'P', (byte)'P', (byte)'Y', 0, 0, 0, 0, 1, 0, 0, 0, 1];
@@ -38,7 +37,7 @@ internal static class SnappyCodec
     }
 
     /// <summary>Writes a part of a xerial stream, which every client reads.</summary>
-    /// <returns>Bytes that were used: whole chunks, unless nothing follows.</returns>
+    /// <returns>The number of bytes consumed: whole chunks, except at the end.</returns>
     public static int Compress(ReadOnlySpan<byte> piece, bool isFirst, bool isLast, OutputBuffer output)
     {
         if (isFirst) Check.That(output.TryWrite(XerialHeader));

@@ -23,7 +23,7 @@ internal static class ZstdCodec
     /// <summary>The default window limit of decoders (ZSTD_WINDOWLOG_LIMIT_DEFAULT).</summary>
     private const long WindowBytesMax = 128 * ByteSizes.MiB;
 
-    /// <summary>2 MiB, as for the usual level: the highest ones would need hundreds of megabytes more for little.</summary>
+    /// <summary>2 MiB, as at the default level. The highest levels would use hundreds of megabytes for little gain.</summary>
     private const int WrittenWindowLog = 21;
 
     private const int DescriptorAt = 4, WindowAt = 5, SingleSegmentBit = 0x20;
