@@ -8,13 +8,13 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode;
 
-/// <summary>The nodes of a spec, each a process of its own on this machine, numbered from 1. None runs until it is started.</summary>
+/// <summary>The nodes of a spec, numbered from 1. Each is a separate local process and must be started explicitly.</summary>
 internal sealed class Cluster : IAsyncDisposable
 {
-    /// <summary>For what takes a moment on an idle machine.</summary>
+    /// <summary>The timeout for operations that take a moment on an idle machine.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    /// <summary>Setting for specs in which nobody is to be expelled: on a busy machine the default of 15 s may pass before the spec goes on.</summary>
+    /// <summary>A setting for specs in which no node may be downed. On a busy machine, the default of 15 s can pass before the spec continues.</summary>
     public const string NobodyIsExpelled = "akka.cluster.split-brain-resolver.stable-after = 60s";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -30,7 +30,7 @@ internal sealed class Cluster : IAsyncDisposable
 
     public Conductor Conductor { get; } = Conductor.Start();
 
-    /// <summary>Between the nodes' actor systems. Clients go past it.</summary>
+    /// <summary>The proxy between the nodes. Clients bypass it.</summary>
     public LinkProxy Links { get; } = new();
 
     public IReadOnlyList<ClusterNode> Nodes { get; }
@@ -38,16 +38,16 @@ internal sealed class Cluster : IAsyncDisposable
     /// <summary>HOCON of all nodes.</summary>
     public string Config { get; }
 
-    /// <summary>Nodes keep the history of events, as a node program does. Otherwise the cluster has only the partitions that a spec makes, and counts.</summary>
+    /// <summary>Whether nodes keep the event history, as the node program does. If not, the cluster has only the partitions that the spec creates.</summary>
     public bool KeepsEvents { get; set; }
 
-    /// <summary>The time of day of each node can be set.</summary>
+    /// <summary>Whether each node's wall clock can be set.</summary>
     public bool HasSteppedClocks { get; }
 
-    /// <param name="id">From 1 on.</param>
+    /// <param name="id">Starts at 1.</param>
     public ClusterNode this[int id] => Nodes[id - 1];
 
-    /// <summary>Runs a spec with so many nodes. When it fails, the last lines of each node's output go to the test's.</summary>
+    /// <summary>Runs a spec on a new cluster. On failure, writes the last lines of each node's output to the test output.</summary>
     public static async Task RunAsync(int nodes, ITestOutputHelper output, Func<Cluster, Task> spec, string config = "", bool hasSteppedClocks = false)
     {
         await using var cluster = new Cluster(nodes, config, hasSteppedClocks);
@@ -66,8 +66,8 @@ internal sealed class Cluster : IAsyncDisposable
         }
     }
 
-    /// <summary>A process that is none of <see cref="Nodes"/>, with ports and a folder of its own; not started.</summary>
-    /// <param name="nodeId">May be one that is taken.</param>
+    /// <summary>Creates an unstarted process outside <see cref="Nodes"/>, with separate ports and a separate folder.</summary>
+    /// <param name="nodeId">May be an ID that is in use.</param>
     public ClusterNode AddStranger(int nodeId, params string[] seeds)
     {
         var stranger = new ClusterNode(this, nodeId, FormattableString.Invariant($"stranger-{nodeId}"), _folder.Path) { Seeds = seeds };
@@ -75,7 +75,7 @@ internal sealed class Cluster : IAsyncDisposable
         return stranger;
     }
 
-    /// <summary>Starts nodes, all when none is named, at the same time, and waits until they serve clients.</summary>
+    /// <summary>Starts the given nodes, or all of them, concurrently, and waits until they serve clients.</summary>
     public async Task StartAsync(params int[] ids)
     {
         var starting = (ids.Length == 0 ? Nodes : ids.Select(id => this[id])).ToList();
@@ -106,27 +106,27 @@ internal sealed class Cluster : IAsyncDisposable
         await StartAsync(id);
     }
 
-    /// <summary>Sets what happens from now on to bytes between two nodes, or from one to the other (<see cref="FaultDirection.Send"/>).</summary>
+    /// <summary>Sets the fault of the link between two nodes, or of one direction (<see cref="FaultDirection.Send"/>).</summary>
     public void SetFault(int id, int other, LinkFault fault, FaultDirection direction = FaultDirection.Both) =>
         Links.Set(this[id].Role, this[other].Role, direction, fault);
 
-    /// <summary>Lets faults happen to nodes that speak TLS with each other. On Linux.</summary>
+    /// <summary>Enables link faults for nodes that use TLS between each other. Linux only.</summary>
     public void ExpectEncryptedLinks() => Links.OpenerOf = (dialled, socket) =>
     {
         var roles = Nodes.Where(node => node.Process.IsRunning).ToDictionary(node => node.Process.ProcessId, node => node.Role);
 
-        // A node that is dead is dialled dozens of times a second, and looking each time would take a core.
+        // Peers dial a dead node dozens of times a second, and a lookup for each attempt would occupy a core.
         return roles.ContainsValue(dialled) && SocketOwner.Among(roles.Keys, socket) is { } id ? roles[id] : null;
     };
 
-    /// <summary>Nothing gets through between each of these nodes and each of the others.</summary>
+    /// <summary>Partitions these nodes from all others.</summary>
     public void CutOff(params int[] ids) => SetAcross(ids, LinkFault.Blackhole);
 
-    /// <summary>Ends what <see cref="CutOff"/> began.</summary>
+    /// <summary>Heals the partition of <see cref="CutOff"/>.</summary>
     public void Rejoin(params int[] ids) => SetAcross(ids, LinkFault.None);
 
-    /// <summary>Asks each node that is up again and again, until the condition holds on all. A node that cannot be asked does not fulfil it.</summary>
-    /// <param name="what">What is waited for, for the failure's message.</param>
+    /// <summary>Polls each running node until the condition holds on all. A node that does not respond fails the condition.</summary>
+    /// <param name="what">Describes the condition in the failure message.</param>
     public async Task AwaitAllAsync(Func<ClusterNode, Task<bool>> condition, string what, TimeSpan? timeout = null)
     {
         using var patience = new CancellationTokenSource(timeout ?? Patience);
@@ -165,7 +165,7 @@ internal sealed class Cluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until all nodes that are up see the cluster so. The failure's message has what they saw last.</summary>
+    /// <summary>Waits until the metadata of all running nodes meets the condition. The failure message shows their last metadata.</summary>
     public async Task AwaitImagesAsync(Func<ImageSummary, bool> condition, string what, TimeSpan? timeout = null)
     {
         var seen = new SortedDictionary<int, ImageSummary>();
@@ -199,16 +199,15 @@ internal sealed class Cluster : IAsyncDisposable
         return AwaitAllAsync(async node => JsonSerializer.Serialize(await node.ImageAsync()) == JsonSerializer.Serialize(await first.ImageAsync()), "all see the same");
     }
 
-    /// <summary>Waits until these nodes keep the metadata: what happens to a minority of them stops nothing. Nodes are members before they have votes.</summary>
+    /// <summary>Waits until these nodes are metadata voters, so that a minority of them may fail. Nodes become members before they become voters.</summary>
     public Task AwaitVotersAsync(params int[] ids)
     {
         IEnumerable<int> voters = [.. ids.Order()];
         return AwaitAllAsync(async node => voters.SequenceEqual(await node.VotersAsync()), $"the votes are with {string.Join(", ", ids)}");
     }
 
-    /// <summary>Does something that may cost the metadata no election. A busy machine has elections of its own now and then, so it is done again when there
-    /// was one: whatever is the cause of elections has one each time.</summary>
-    /// <param name="act">Told how often it has been called before.</param>
+    /// <summary>Asserts that an action causes no metadata election. A busy machine has occasional unrelated elections, so the action is retried after one; a real cause triggers one every time.</summary>
+    /// <param name="act">Receives the number of earlier attempts.</param>
     public async Task AssertNoElectionAsync(Func<int, Task> act)
     {
         const int Rounds = 4;
@@ -222,7 +221,7 @@ internal sealed class Cluster : IAsyncDisposable
         while (epochs[^1] != epochs[^2]);
     }
 
-    /// <summary>Waits until Akka.Cluster on all nodes that are up has these members, and hears them all.</summary>
+    /// <summary>Waits until Akka.Cluster on every running node has these members, all reachable.</summary>
     public Task AwaitMembersAsync(params int[] ids)
     {
         IEnumerable<string> members = [.. ids.Select(id => this[id].AkkaAddress).Order(StringComparer.Ordinal)];

@@ -6,7 +6,7 @@ using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.MultiNode;
 
-/// <summary>What the specs start as processes of their own: this assembly, playing one role.</summary>
+/// <summary>The entry point of the processes that specs start. Each plays one role.</summary>
 internal static class Program
 {
     private const string Usage = "usage: dotnet exec ActorBroker.MultiNode.dll --role NAME --conductor PORT --play broker|echo --config FILE [--clock stepped]";
@@ -34,7 +34,7 @@ internal static class Program
         }
     }
 
-    /// <summary>Runs commands. Without a conductor nobody waits for an orderly end, and the folder of the data is gone already.</summary>
+    /// <summary>Runs commands. Once the conductor is gone, a graceful shutdown is pointless: the data folder is already deleted.</summary>
     private static async Task ObeyAsync(RoleAgent agent)
     {
         if (await agent.RunAsync())

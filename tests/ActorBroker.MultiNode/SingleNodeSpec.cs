@@ -4,11 +4,11 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode;
 
-/// <summary>What holds for one node alone, through the kit.</summary>
+/// <summary>Tests a single node through the kit.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class SingleNodeSpec(ITestOutputHelper output)
 {
-    /// <summary>Long enough for an answer to come, were there one.</summary>
+    /// <summary>Long enough for a response to arrive if one was sent.</summary>
     private static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(500);
 
     [Fact]

@@ -7,8 +7,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Node.Tests;
 
-/// <summary>Clients that take all that they can, against a node in a process of its own: its memory stays bounded, others are answered.
-/// The full size is in tests/ActorBroker.Benchmarks, abuse.</summary>
+/// <summary>Greedy clients against a node process: its memory stays bounded, and other clients are served. The full-size version is <c>abuse</c> in tests/ActorBroker.Benchmarks.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class AbuseTests
 {
@@ -79,7 +78,7 @@ public sealed class AbuseTests
         }
     }
 
-    /// <summary>Asks for 2 GB, often, and reads nothing.</summary>
+    /// <summary>Repeatedly fetches 2 GB and reads no response.</summary>
     private static async Task<Socket> AddDeafAsync(List<Socket> connections, int port, CancellationToken end)
     {
         var topic = (await KafkaClient.AskOnceAsync<MetadataResponse>(port, new MetadataRequest { Topics = [new() { Name = "t" }] }, end)).Topics[0];

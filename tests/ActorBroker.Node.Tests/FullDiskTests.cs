@@ -7,7 +7,7 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Node.Tests;
 
-/// <summary>The node program on a disk that is really full, or that nobody may write to.</summary>
+/// <summary>The node program on a real disk that is full or not writable.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class FullDiskTests : IDisposable
 {
@@ -178,7 +178,7 @@ public sealed class FullDiskTests : IDisposable
 
         if (hasFailed)
         {
-            // Only now all that it printed is there.
+            // Its output is complete only now.
             Assert.Contains("No space left on device", await File.ReadAllTextAsync(LogFile), StringComparison.Ordinal);
         }
 
@@ -223,11 +223,11 @@ public sealed class FullDiskTests : IDisposable
         return await node.EndAsync();
     }
 
-    /// <summary>Waits until a word is in the node's log, which is written behind its answers.</summary>
+    /// <summary>Waits until a word appears in the node's log, which is written after the responses.</summary>
     private async Task IsSaidAsync(string word) =>
         await Eventually.GetAsync(() => File.ReadAllTextAsync(LogFile), said => said.Contains(word, StringComparison.Ordinal));
 
-    /// <summary>Started again with room, the node has everything and takes more.</summary>
+    /// <summary>Restarts the node with free space, and checks that it has all records and accepts more.</summary>
     private async Task GoesOnWithRoomAsync(SmallDisk disk, PartitionLedger ledger)
     {
         disk.MakeRoom();

@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Node.Tests;
 
-/// <summary>The short form of the soak, and whether it would notice.</summary>
+/// <summary>A short soak test, and tests of its checker.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class KillSoakTests
 {

@@ -4,7 +4,7 @@ using System.Threading.Channels;
 
 namespace ActorBroker.Node.Tests;
 
-/// <summary>The node program as a process of its own, with a folder that goes when it does.</summary>
+/// <summary>The node program as a child process, with a folder that is deleted with it.</summary>
 internal sealed class NodeProcess : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -20,7 +20,7 @@ internal sealed class NodeProcess : IDisposable
         _process = process;
         Folder = folder;
 
-        // From the beginning: a node whose output nobody takes stops when it prints more.
+        // Read from the start, because a node blocks when its output pipe is full.
         _errors = process.StandardError.ReadToEndAsync();
         _output = ReadOutputAsync();
     }
@@ -30,7 +30,7 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>What it has printed so far.</summary>
     public IReadOnlyCollection<string> Lines => _lines;
 
-    /// <summary>Memory of the process that was in the machine's, at most since the start.</summary>
+    /// <summary>The peak resident memory of the process.</summary>
     public long ResidentBytesMax
     {
         get
@@ -40,7 +40,7 @@ internal sealed class NodeProcess : IDisposable
         }
     }
 
-    /// <summary>Whether it has loaded an assembly with this in its name; null: the system does not tell.</summary>
+    /// <summary>Whether it has loaded an assembly whose name contains this text; null if the system cannot report that.</summary>
     public bool? HasLoaded(string name) => OperatingSystem.IsLinux() ? File.ReadAllText($"/proc/{_process.Id}/maps").Contains(name, StringComparison.Ordinal) : null;
 
     /// <summary>Starts the program; the arguments may say {folder} for a new empty folder.</summary>
@@ -78,14 +78,14 @@ internal sealed class NodeProcess : IDisposable
         return new NodeProcess(Process.Start(start)!, folder);
     }
 
-    /// <summary>Waits for the line that says that the node serves, and gives its words by name.</summary>
+    /// <summary>Waits for the ready line, and returns its fields by name.</summary>
     public async Task<Dictionary<string, string>> ReadyAsync()
     {
         var line = await _ready.Task.WaitAsync(Patience);
         return line.Split(' ').Skip(1).Select(word => word.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]);
     }
 
-    /// <summary>Waits for a line, after those that were waited for before.</summary>
+    /// <summary>Waits for a line that follows those already awaited.</summary>
     public async Task SaidAsync(string text)
     {
         using var patience = new CancellationTokenSource(Patience);
@@ -126,7 +126,7 @@ internal sealed class NodeProcess : IDisposable
         _ready.TrySetException(new InvalidOperationException($"the node ended: {await _errors}"));
     }
 
-    /// <summary>A script that runs the tests in the background has them, and what they start, ignore SIGINT.</summary>
+    /// <summary>Tests that a script runs in the background ignore SIGINT, and so do their child processes.</summary>
     private static bool IsInterruptIgnored()
     {
         const string Status = "/proc/self/status";

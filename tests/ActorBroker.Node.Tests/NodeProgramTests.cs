@@ -6,7 +6,7 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Node.Tests;
 
-/// <summary>The node as a person starts it.</summary>
+/// <summary>The node program as an operator starts it.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class NodeProgramTests
 {
@@ -23,7 +23,7 @@ public sealed class NodeProgramTests
         var health = await http.GetStringAsync(new Uri($"http://{ready["http"]}/health"));
         Assert.Contains("\"ok\"", health, StringComparison.Ordinal);
         Assert.Contains(ready["kafka"], health, StringComparison.Ordinal);
-        Assert.NotEqual(true, node.HasLoaded("OpenTelemetry"));    // nobody wants traces
+        Assert.NotEqual(true, node.HasLoaded("OpenTelemetry"));    // tracing is off
         Assert.NotEqual(true, node.HasLoaded("System.Configuration.ConfigurationManager"));    // nor an App.config
         Assert.NotEqual(true, node.HasLoaded("ActorBroker.Client.dll"));    // nor connectors
 
@@ -120,7 +120,7 @@ public sealed class NodeProgramTests
 
         Assert.True(await IsToldAsync());
 
-        // The node asks for the body once it works on the request.
+        // The node requests the body once it processes the request.
         using var busy = new TcpClient(address.Host, address.Port);
         await busy.GetStream().WriteAsync("POST /topics/t HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Type: application/json\r\nContent-Length: 9\r\n\r\n"u8.ToArray());
         using var answer = new StreamReader(busy.GetStream());

@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace ActorBroker.Node.Tests;
 
 /// <summary>A span as it came over the wire.</summary>
-/// <param name="Attributes">Those with texts, also of its resource.</param>
+/// <param name="Attributes">The string attributes of the span and of its resource.</param>
 internal sealed record ReceivedSpan(string Name, string Trace, string Parent, IReadOnlyDictionary<string, string> Attributes);
 
 /// <summary>Takes traces as a collector does, by OTLP over gRPC or over HTTP. The numbers are those of opentelemetry/proto/trace/v1/trace.proto.</summary>
@@ -71,7 +71,7 @@ internal sealed class OtlpReceiver : IAsyncDisposable
 
     private static string Text(IEnumerable<byte[]> field) => Encoding.UTF8.GetString(field.SingleOrDefault() ?? []);
 
-    /// <summary>The texts, bytes and messages in a message of Protocol Buffers, by their numbers.</summary>
+    /// <summary>The length-delimited fields of a Protocol Buffers message, by field number.</summary>
     private static ILookup<int, byte[]> Fields(byte[] message)
     {
         List<(int Number, byte[] Bytes)> fields = [];

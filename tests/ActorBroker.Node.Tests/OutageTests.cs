@@ -4,7 +4,7 @@ using ActorBroker.MultiNode.Support;
 
 namespace ActorBroker.Node.Tests;
 
-/// <summary>What the node that is left says while most others are dead, and afterwards.</summary>
+/// <summary>What the surviving node reports during and after the loss of the majority.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class OutageTests
 {

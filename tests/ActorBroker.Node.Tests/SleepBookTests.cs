@@ -1,6 +1,6 @@
 namespace ActorBroker.Node.Tests;
 
-/// <summary>What a node leaves for its next start.</summary>
+/// <summary>The list of passivated partitions that a node stores for its next start.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class SleepBookTests
 {

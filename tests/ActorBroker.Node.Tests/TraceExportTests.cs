@@ -11,7 +11,7 @@ public sealed class TraceExportTests
 {
     private const string Producer = "b7ad6b7169203331";
 
-    /// <summary>The sampler goes by the first eight bytes, lowest first: one that every ratio above 0 takes, and one that only 1 does.</summary>
+    /// <summary>The sampler uses the first eight bytes, little-endian. Every ratio above 0 samples one of these IDs, and only ratio 1 samples the other.</summary>
     private const string Low = "01000000000000000100000000000000";
     private const string High = "7fffffffffffff7f7fffffffffffff7f";
 

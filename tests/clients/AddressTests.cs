@@ -6,7 +6,7 @@ using ActorBroker.Clients.Acceptance.Records;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Clients dial what the node tells them.</summary>
+/// <summary>Clients connect to the addresses that the node advertises.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class AddressTests
 {

@@ -75,7 +75,7 @@ public sealed class ClosingTests : IAsyncLifetime, IDisposable
         return (await stranger.ProduceBatchAsync(Topic, 0, KafkaRequests.Batch("of a stranger"))).ErrorCode;
     }
 
-    /// <summary>One producer and one consumer, which begins at the start, work all the while; an error of either fails the test.</summary>
+    /// <summary>Runs a change while one producer and one consumer, which reads from the beginning, keep working. An error of either fails the test.</summary>
     private async Task UnderLoadAsync(Dictionary<string, string> settings, Func<Task> change)
     {
         (settings["reconnect.backoff.max.ms"], settings["retry.backoff.max.ms"], settings["log_level"]) = ("100", "100", "0");

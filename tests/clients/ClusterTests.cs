@@ -5,7 +5,7 @@ using ActorBroker.Clients.Acceptance.Records;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Clients of three nodes, of which one after the other goes and comes back.</summary>
+/// <summary>Clients of a three-node cluster during a rolling restart.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class ClusterTests
 {
@@ -14,7 +14,7 @@ public sealed class ClusterTests
     private const int RecordsPerSecond = 1_500;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    /// <summary>What idempotent ones have sent is there once and in order; what the others were told is there.</summary>
+    /// <summary>Records of idempotent producers are stored once and in order. For the other producers, every acknowledged record is stored.</summary>
     [Fact]
     public async Task Producers_notice_nothing_of_a_rolling_restart()
     {
@@ -58,7 +58,7 @@ public sealed class ClusterTests
     public async Task Groups_go_on_behind_their_offsets_when_each_node_has_left_in_turn()
     {
         var clients = await ClientDrivers.PresentAsync();
-        // kafkajs commits at the coordinator that it had until it joins again, and gives up before: partitions move only as their nodes leave.
+        // kafkajs commits to its former coordinator until it rejoins, and gives up before that. So partitions are reassigned only when their nodes leave.
         await using var cluster = await ThreeNodes.StartAsync(balanceDelay: "1h");
         await cluster[0].CreateTopicAsync("shared", Partitions);
         var sent = Records("shared")[..300];

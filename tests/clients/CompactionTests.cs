@@ -5,7 +5,7 @@ using ActorBroker.Clients.Acceptance.Records;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>A topic with cleanup.policy=compact keeps the last record of each key, whoever wrote it.</summary>
+/// <summary>A topic with cleanup.policy=compact keeps the last record of each key, from any client.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class CompactionTests(CompactionTests.CompactedTopic compacted) : IClassFixture<CompactionTests.CompactedTopic>
 {
@@ -30,7 +30,7 @@ public sealed class CompactionTests(CompactionTests.CompactedTopic compacted) : 
         Assert.True(CompactedTopic.IsCompacted(received));
     }
 
-    /// <summary>kafka-python 2.0 knows no such code. Only clients that ask in new versions get the broker's own words.</summary>
+    /// <summary>kafka-python 2.0 does not know this error code. Only clients that use newer API versions get the broker's error message.</summary>
     [SkippableTheory]
     [InlineData("kafka-python", "UnknownError")]
     [InlineData("confluent-kafka", "INVALID_RECORD")]
@@ -60,7 +60,7 @@ public sealed class CompactionTests(CompactionTests.CompactedTopic compacted) : 
         private const int Keys = 8;
         private const int Versions = 40;
 
-        /// <summary>Of the records that only end a segment.</summary>
+        /// <summary>The key of the records that only roll a segment.</summary>
         private const string LastKey = "last";
 
         private readonly Lazy<Task<NodeProcess>> _node = new(() => NodeProcess.StartAsync("broker.storage.retention-check-interval=200ms"));
@@ -77,7 +77,7 @@ public sealed class CompactionTests(CompactionTests.CompactedTopic compacted) : 
             [.. records.GroupBy(KeyOf).Select(key => key.Last()).Where(record => record.Value is not null)
                 .Select(record => $"{KeyOf(record)}={Encoding.UTF8.GetString(record.Value!)}").Order(StringComparer.Ordinal)];
 
-        /// <summary>No key comes twice, but for that of the segment that is still written.</summary>
+        /// <summary>Whether each key occurs once, except the key in the active segment.</summary>
         internal static bool IsCompacted(IReadOnlyList<KafkaRecord> records) =>
             records.Count > 0 && records.GroupBy(KeyOf).All(key => key.Count() == 1 || key.Key.StartsWith(LastKey, StringComparison.Ordinal));
 

@@ -5,7 +5,7 @@ using ActorBroker.Clients.Acceptance.Records;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Topics with a compression.type: batches are not what any client has made.</summary>
+/// <summary>Topics with a compression.type, whose batches the broker recompresses.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class CompressionTypeTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {

@@ -112,7 +112,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
         consumer.Close();
     }
 
-    /// <summary>As when an application changes from one protocol to the other, one instance after the other; and back again.</summary>
+    /// <summary>A rolling migration of an application from one protocol to the other, and back.</summary>
     [Theory]
     [InlineData(PartitionAssignmentStrategy.CooperativeSticky)]
     [InlineData(PartitionAssignmentStrategy.Range)]

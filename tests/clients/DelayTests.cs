@@ -5,14 +5,13 @@ using ActorBroker.Clients.Acceptance.Records;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Records that wait: what each client tells its application of offset −1, and that it reads on over what holds them.</summary>
+/// <summary>Delayed records: how each client reports offset −1, and that it reads past the batches that hold them.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class DelayTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int Count = 12;
 
-    /// <param name="countsOn">librdkafka adds a record's place in its batch to −1, so that all but the first seem to have an offset. kafkajs tells that of the
-    /// batch alone, and its script does the same.</param>
+    /// <param name="countsOn">Whether the client adds a record's index in its batch to −1, as librdkafka does, so that all but the first appear to have an offset. kafkajs reports only the batch's offset, and its script does the same addition.</param>
     [SkippableTheory]
     [InlineData("kcat", true, false)]
     [InlineData("kafka-python", false, false)]
@@ -28,7 +27,7 @@ public sealed class DelayTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         var topic = $"delay-{name}";
         await node.CreateTopicAsync(topic, 2);
 
-        // In partition 0 all wait, in the other one the second half.
+        // All records of partition 0 are delayed, and the second half of the other partition.
         KafkaRecord[] sent = [.. Enumerable.Range(0, 2 * Count).Select(i => KafkaRecord.ToSend(topic, i / Count, null, Encoding.UTF8.GetBytes($"{i:00}"), -1,
             i is >= Count and < Count * 3 / 2 ? [] : [new("deliver-after", "50ms"u8.ToArray())]))];
         var told = new AckLog();

@@ -9,8 +9,7 @@ using TopicPartition = ActorBroker.Messages.TopicPartition;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Consumers get delayed records, and the Raft batches of older logs, as batches without a record. kafka-python 2.0 ends with an exception at an answer that
-/// has nothing else, librdkafka asks for twice as much each time, and ends with an error, unless the batch says that it was never for users.</summary>
+/// <summary>Consumers receive delayed records, and the Raft batches of older logs, as empty batches. kafka-python 2.0 throws on a response that has nothing else. librdkafka doubles its fetch size each time and finally fails, unless the batch is marked as not for users.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class EmptyBatchTests
 {
@@ -51,7 +50,7 @@ public sealed class EmptyBatchTests
             BootstrapServers = cluster.Brokers,
             GroupId = "unused",
             FetchMaxBytes = 1_000_000_000,
-            MaxPartitionFetchBytes = 1_000_000_000,    // the most: there is no room to ask for more
+            MaxPartitionFetchBytes = 1_000_000_000,    // the maximum, so it cannot be doubled
             ReceiveMessageMaxBytes = 1_000_001_000,
         }).Build();
         consumer.Assign(new TopicPartitionOffset("grows", 0, Offset.Beginning));

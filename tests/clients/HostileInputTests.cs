@@ -53,7 +53,7 @@ public sealed class HostileInputTests(NodeFixture fixture) : IClassFixture<NodeF
             }
             catch (Exception reason) when (reason is IOException or SocketException)
             {
-                // the node closed it while we wrote: as good an answer
+                // the node closed the connection during the write, which is also valid
             }
         }
 

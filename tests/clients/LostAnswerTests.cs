@@ -14,7 +14,7 @@ public sealed class LostAnswerTests
     private const int Count = 6_000;
     private const int RecordsPerSecond = 2_000;
 
-    /// <summary>Makes for at least 300 requests, of which the tests lose some answers by number.</summary>
+    /// <summary>Forces at least 300 requests. The tests drop some of the responses by number.</summary>
     private const int BatchRecordsMax = 20;
 
     [SkippableTheory]

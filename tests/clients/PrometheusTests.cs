@@ -9,7 +9,7 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Prometheus looks at a node, and knows the alerts and the dashboard that come with the repository.</summary>
+/// <summary>Prometheus scrapes a node, and evaluates the repository's alerts and dashboard.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class PrometheusTests
 {
@@ -66,7 +66,7 @@ public sealed class PrometheusTests
         }
     }
 
-    /// <summary>The queries of its panels, and the series and labels that its variables are made of; filled in as Grafana does where all is chosen.</summary>
+    /// <summary>The queries of the dashboard's panels, and the series and labels of its variables, expanded as Grafana does for "All".</summary>
     private static async Task<(string[] Queries, (string Series, string Label)[] Variables)> DashboardAsync()
     {
         var text = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "grafana", "actorbroker.json"));
@@ -80,7 +80,7 @@ public sealed class PrometheusTests
         return ([.. targets.Select(target => target.GetProperty("expr").GetString()!)], [.. variables.Select(parts => (parts.Groups[1].Value, parts.Groups[2].Value))]);
     }
 
-    /// <exception cref="HttpRequestException">It is no query.</exception>
+    /// <exception cref="HttpRequestException">The query is invalid.</exception>
     private static async Task<JsonElement[]> ResultsAsync(HttpClient http, int port, string query)
     {
         var answer = await http.GetFromJsonAsync<JsonElement>(new Uri($"http://127.0.0.1:{port}/api/v1/query?query={Uri.EscapeDataString(query)}"));

@@ -6,7 +6,7 @@ using ActorBroker.Clients.Acceptance.Records;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Clients that want more than they may have.</summary>
+/// <summary>Clients that exceed their quotas.</summary>
 [Collection(nameof(RunsAlone))]
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class QuotaTests(NodeFixture fixture) : IClassFixture<NodeFixture>
@@ -15,7 +15,7 @@ public sealed class QuotaTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     private const int RecordBytes = 10_000;
     private const int RecordCount = 70;
 
-    /// <summary>Of what is sent, a second's worth need not be waited for, nor what comes last: 20 records at most.</summary>
+    /// <summary>The minimum duration. One second's worth of records is not throttled, nor is the last request, of at most 20 records.</summary>
     private static readonly TimeSpan Least = TimeSpan.FromSeconds((RecordCount - 30) * RecordBytes / BytesPerSecond);
 
     [Fact]

@@ -8,7 +8,7 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>A consumer that says where it stands reads the replica there (KIP-392).</summary>
+/// <summary>A consumer with a rack reads from the replica in that rack (KIP-392).</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class RackTests
 {
@@ -23,7 +23,7 @@ public sealed class RackTests
     {
         await using var cluster = await ThreeNodes.StartAsync();
         await cluster[0].CreateTopicAsync("near", 1);
-        var near = await LeaderAsync(cluster, "near") % 3 + 1;    // one that follows
+        var near = await LeaderAsync(cluster, "near") % 3 + 1;    // a follower
         KafkaRecord[] sent = [.. Enumerable.Range(0, Count).Select(i => KafkaRecord.ToSend("near", 0, null, Encoding.UTF8.GetBytes($"{i}")))];
         var options = new ProduceOptions(IsIdempotent: true, RecordsPerSecond: 1_500);
         var producing = ClientDrivers.ConfluentNet.ProduceAsync(cluster.Brokers, sent, options, new AckLog());
@@ -73,7 +73,7 @@ public sealed class RackTests
     private static async Task<int> LeaderAsync(ThreeNodes cluster, string topic)
     {
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = cluster.Brokers }).Build();
-        // The node that is asked may not have heard of the topic yet.
+        // The node may not have the topic in its metadata yet.
         return await Eventually.GetAsync(() => admin.GetMetadata(topic, Patience).Topics.Single().Partitions.SingleOrDefault()?.Leader ?? -1, leader => leader > 0);
     }
 }

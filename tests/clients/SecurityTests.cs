@@ -10,7 +10,7 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>Clients as they are at a node that is closed: with TLS, each by a mechanism of its own, with the right and a wrong password.</summary>
+/// <summary>Unmodified clients against a secured node: with TLS, each with a different mechanism, and with a correct and a wrong password.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class SecurityTests(ClosedNode closed) : IClassFixture<ClosedNode>
 {
@@ -131,7 +131,7 @@ public sealed class SecurityTests(ClosedNode closed) : IClassFixture<ClosedNode>
         static async Task<string> RunAsync(string[] arguments) => (await ChildProcess.RunAsync("kcat", arguments, Patience)).Output;
     }
 
-    /// <summary>What the node tells about itself is for those who may describe the cluster, and for no page of another site.</summary>
+    /// <summary>Metrics require permission to describe the cluster, and are not served to pages of other sites.</summary>
     [Fact]
     public async Task Metrics_are_for_whom_may_see_them()
     {

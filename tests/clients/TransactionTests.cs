@@ -7,7 +7,7 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>What is written in a transaction is seen when it is committed, all of it or nothing.</summary>
+/// <summary>A transaction's records become visible atomically when it commits.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
@@ -40,7 +40,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         }
     }
 
-    /// <summary>Reads, writes and commits its positions in one transaction after the other, while the node is killed, and is itself given up halfway now and then.</summary>
+    /// <summary>A pipeline reads, writes and commits its offsets in transactions, while the node is killed and instances occasionally crash mid-transaction.</summary>
     [SkippableFact]
     public async Task A_pipeline_writes_each_record_exactly_once_whatever_is_killed()
     {
@@ -71,7 +71,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         Assert.Equal(Enumerable.Range(0, Count), output.Select(record => int.Parse(Encoding.UTF8.GetString(record.Value!), CultureInfo.InvariantCulture)).Order());
     }
 
-    /// <summary>One instance, which ends without a word in the middle of a transaction, or when it cannot go on.</summary>
+    /// <summary>Runs one instance, until it abandons a transaction or fails.</summary>
     /// <returns>Records of the transactions that it has committed.</returns>
     private static int Work(string broker, int left, int giveUpAfter)
     {
@@ -111,7 +111,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         }
         catch (KafkaException)
         {
-            // The node was killed, or the group has changed: the next instance goes on from what is committed.
+            // The node was killed or the group rebalanced. The next instance resumes from the committed offsets.
         }
 
         if (sending.IsCompleted) producer.Dispose();    // the next instance fences one that hangs

@@ -7,8 +7,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Clients.Acceptance;
 
-/// <summary>A batch as librdkafka sent it, with the mistakes that other clients make: what cannot be read is refused, what is left out is
-/// filled in, and who asks afterwards is answered.</summary>
+/// <summary>A librdkafka batch, altered with the mistakes that other clients make. Unreadable batches are refused, missing fields are filled in, and later requests still succeed.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class WrongBatchTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
@@ -53,7 +52,7 @@ public sealed class WrongBatchTests(NodeFixture fixture) : IClassFixture<NodeFix
         return Sealed(batch);
     }
 
-    /// <summary>Length and checksum as they should be.</summary>
+    /// <summary>Corrects the batch's length and checksum.</summary>
     private static byte[] Sealed(byte[] batch)
     {
         BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(LengthAt), batch.Length - LengthAt - sizeof(int));

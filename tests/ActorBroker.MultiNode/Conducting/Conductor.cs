@@ -5,9 +5,8 @@ using System.Text.Json;
 
 namespace ActorBroker.MultiNode.Conducting;
 
-/// <summary>Leads the processes of a test, from the process of the test: tells each <see cref="RoleAgent"/> what to run, and opens barriers.
-/// Roles end when it is disposed or its process ends.</summary>
-/// <remarks>Any thread. What takes too long, or is asked of a role that is not there, fails with a <see cref="MultiNodeException"/>.</remarks>
+/// <summary>Coordinates the processes of a test from the test process: sends commands to each <see cref="RoleAgent"/> and opens barriers. Roles exit when the conductor is disposed or its process ends.</summary>
+/// <remarks>Thread-safe. A timeout, or a command for a role that is not connected, throws a <see cref="MultiNodeException"/>.</remarks>
 public sealed class Conductor : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -24,7 +23,7 @@ public sealed class Conductor : IDisposable
         _ = AcceptAsync();
     }
 
-    /// <summary>What roles connect to, on this machine.</summary>
+    /// <summary>The local port that roles connect to.</summary>
     public int Port { get; }
 
     public static Conductor Start() => new();
@@ -43,7 +42,7 @@ public sealed class Conductor : IDisposable
         AwaitAsync(() => _roles.TryGetValue(role, out var one) && one.IsAt(barrier), Patience, () => $"{role} is not at barrier {barrier}");
 
     /// <summary>Has a role run a command, and waits for the result.</summary>
-    /// <param name="args">Becomes JSON.</param>
+    /// <param name="args">Serialized as JSON.</param>
     public async Task<JsonElement> RunOnAsync(string role, string command, object? args = null, TimeSpan? timeout = null)
     {
         if (!_roles.TryGetValue(role, out var conducted))

@@ -2,11 +2,10 @@ using System.Diagnostics;
 
 namespace ActorBroker.MultiNode.Conducting;
 
-/// <summary>A temporary folder that is deleted with all that is in it, also when this process is killed.</summary>
+/// <summary>A temporary folder that is deleted with its contents, even if this process is killed.</summary>
 public sealed class GuardedFolder : IDisposable
 {
-    /// <summary>Sees the end of its input when this process is gone, and outlives a signal to all processes of a test. Deletes more than once: roles may
-    /// still write for a moment, and make the folder anew.</summary>
+    /// <summary>A watchdog that detects this process's exit by the end of its input, and survives a signal to all processes of the test. It deletes repeatedly, because roles may still write and recreate the folder.</summary>
     private const string Script =
         "exec > /dev/null 2>&1; trap '' HUP INT TERM; read line || for again in 1 2 3 4 5 6 7 8 9 10; do rm -rf \"$0\"; sleep 1; done";
 

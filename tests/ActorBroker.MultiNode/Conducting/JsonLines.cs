@@ -5,15 +5,15 @@ using System.Text.Json.Serialization;
 
 namespace ActorBroker.MultiNode.Conducting;
 
-/// <summary>What conductor and roles say to each other, one JSON object a line.</summary>
+/// <summary>A message between the conductor and a role, sent as one line of JSON.</summary>
 /// <param name="Kind">One of <see cref="Kinds"/>.</param>
-/// <param name="Id">Of a run and its result.</param>
-/// <param name="Name">Of the role, the command or the barrier.</param>
+/// <param name="Id">Correlates a command with its result.</param>
+/// <param name="Name">The name of the role, command or barrier.</param>
 /// <param name="Body">Arguments or result.</param>
-/// <param name="Error">Of a result: why there is none.</param>
+/// <param name="Error">Why the command failed.</param>
 internal sealed record Line(string Kind, long Id = 0, string? Name = null, JsonElement? Body = null, string? Error = null);
 
-/// <summary>The lines there are.</summary>
+/// <summary>The message kinds.</summary>
 internal static class Kinds
 {
     /// <summary>From a role, first: its name.</summary>
@@ -28,7 +28,7 @@ internal static class Kinds
     /// <summary>To a role: a command.</summary>
     public const string Run = "run";
 
-    /// <summary>From a role: what came of it.</summary>
+    /// <summary>From a role: the command's result.</summary>
     public const string Result = "result";
 }
 
@@ -50,7 +50,7 @@ internal sealed class JsonLines : IDisposable
 
     public static JsonElement ToElement(object? value) => JsonSerializer.SerializeToElement(value, Options);
 
-    /// <summary>The next line; null: the other side has gone, whatever the way.</summary>
+    /// <summary>Reads the next line. Returns null if the connection has ended for any reason.</summary>
     public async Task<Line?> ReadAsync()
     {
         try
@@ -63,7 +63,7 @@ internal sealed class JsonLines : IDisposable
         }
     }
 
-    /// <exception cref="IOException">The other side has gone.</exception>
+    /// <exception cref="IOException">The connection has ended.</exception>
     public async Task WriteAsync(Line line)
     {
         var bytes = Encoding.UTF8.GetBytes(JsonSerializer.Serialize(line, Options) + "\n");

@@ -1,4 +1,4 @@
 namespace ActorBroker.MultiNode.Conducting;
 
-/// <summary>A role is not there, has failed, or did not answer in time; the message says which, where and what.</summary>
+/// <summary>A role is not connected, has failed, or did not respond in time.</summary>
 public sealed class MultiNodeException(string message, Exception? inner = null) : Exception(message, inner);

@@ -4,9 +4,8 @@ using System.Text;
 
 namespace ActorBroker.MultiNode.Conducting;
 
-/// <summary>The process that plays a role: started, stopped in every way there is, and started again on the same data.</summary>
-/// <remarks>For one test at a time. Unix only, for the signals. Its output goes to a file, the last lines are kept. Dispose kills it; when
-/// the process of the test is killed, its roles end by themselves (<see cref="RoleAgent.RunAsync"/>), one that is paused too.</remarks>
+/// <summary>The process of a role. It can be started, paused, stopped, killed, and restarted on the same data.</summary>
+/// <remarks>For one test at a time. Unix only, because it uses signals. Output goes to a file, and the last lines are kept. Dispose kills the process. If the test process is killed, its roles exit (<see cref="RoleAgent.RunAsync"/>), including paused ones.</remarks>
 /// <param name="role">Its name in messages.</param>
 /// <param name="assembly">Path of the program's .dll.</param>
 /// <param name="logFile">Takes standard output and standard error; appended to.</param>
@@ -29,7 +28,7 @@ public sealed class MultiNodeProcess(
     /// <summary>Between <see cref="Pause"/> and <see cref="Resume"/>.</summary>
     public bool IsPaused => IsRunning && _warden is not null;
 
-    /// <summary>What plays the role from the next start on: another program's .dll, and its arguments. Null: the one that was named at first.</summary>
+    /// <summary>Another program's .dll and its arguments, used from the next start on. Null uses the original program.</summary>
     public IReadOnlyList<string>? Understudy { get; set; }
 
     public int ProcessId => Started.Id;
@@ -66,7 +65,7 @@ public sealed class MultiNodeProcess(
             start.Environment[name] = value;
         }
 
-        // The one before is left to the collector: others may be looking at it.
+        // The previous Process is not disposed, because other threads may still use it.
         _process = Process.Start(start) ?? throw new MultiNodeException($"{role}: dotnet did not start");
         Log($"--- process {_process.Id} started");
         _reading = Task.WhenAll(ReadAsync(_process.StandardOutput), ReadAsync(_process.StandardError));
@@ -75,7 +74,7 @@ public sealed class MultiNodeProcess(
     /// <summary>SIGSTOP: when this returns, the process does nothing until <see cref="Resume"/>; its connections stay.</summary>
     public void Pause()
     {
-        // A stopped process does not see that the test is gone. The shell does, by the end of its input.
+        // A stopped process cannot detect that the test has exited. The shell detects it by the end of its input.
         _warden ??= Process.Start(new ProcessStartInfo("sh", ["-c", $"read line || kill -9 {ProcessId.ToString(CultureInfo.InvariantCulture)}"])
         {
             RedirectStandardInput = true,

@@ -5,8 +5,8 @@ using System.Text.Json;
 
 namespace ActorBroker.MultiNode.Conducting;
 
-/// <summary>A role's end of the line to the <see cref="Conductor"/>, in the process that plays the role: runs the commands it is told.</summary>
-/// <remarks>Commands run side by side, each on a thread of the pool.</remarks>
+/// <summary>Runs the commands of the <see cref="Conductor"/> in a role's process.</summary>
+/// <remarks>Commands run concurrently on the thread pool.</remarks>
 public sealed class RoleAgent : IDisposable
 {
     private static readonly TimeSpan BarrierPatience = TimeSpan.FromSeconds(60);
@@ -29,9 +29,9 @@ public sealed class RoleAgent : IDisposable
 
     public string Role { get; }
 
-    /// <summary>Says hello to the conductor. Register the commands, then <see cref="RunAsync"/>.</summary>
-    /// <param name="conductorPort">On this machine.</param>
-    /// <exception cref="SocketException">No conductor is there.</exception>
+    /// <summary>Connects to the conductor. Register the commands, then call <see cref="RunAsync"/>.</summary>
+    /// <param name="conductorPort">A local port.</param>
+    /// <exception cref="SocketException">No conductor is listening.</exception>
     public static async Task<RoleAgent> ConnectAsync(string role, int conductorPort)
     {
         var tcp = new TcpClient();
@@ -49,11 +49,11 @@ public sealed class RoleAgent : IDisposable
         }
     }
 
-    /// <summary>Names a command. What it returns goes back as JSON; what it throws, as the reason of a failure.</summary>
+    /// <summary>Registers a command. Its result is returned as JSON, and an exception as the failure reason.</summary>
     public void Register(string command, Func<JsonElement, Task<object?>> handler) => _commands[command] = handler;
 
     /// <summary>Waits until the conductor opens the barrier.</summary>
-    /// <exception cref="TimeoutException">It does not.</exception>
+    /// <exception cref="TimeoutException">The barrier did not open in time.</exception>
     public async Task EnterAsync(string barrier)
     {
         var released = _barriers.GetOrAdd(barrier, _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
@@ -69,7 +69,7 @@ public sealed class RoleAgent : IDisposable
     }
 
     /// <summary>Runs commands until the conductor has gone, or this agent is disposed.</summary>
-    /// <returns>True: the conductor has gone; the process has nothing left to do and must end, whatever its state.</returns>
+    /// <returns>True if the conductor has disconnected. The process must then exit, whatever its state.</returns>
     public async Task<bool> RunAsync()
     {
         while (await _lines.ReadAsync().ConfigureAwait(false) is { } line)
@@ -106,7 +106,7 @@ public sealed class RoleAgent : IDisposable
         }
         catch (Exception failed)
         {
-            // The test that has asked decides what a failure means.
+            // The calling test decides what a failure means.
             answer = new Line(Kinds.Result, line.Id, Error: $"{failed.GetType().Name}: {failed.Message}");
         }
 

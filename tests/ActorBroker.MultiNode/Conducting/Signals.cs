@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace ActorBroker.MultiNode.Conducting;
 
-/// <summary>Signals to other processes, which .NET has no call for.</summary>
+/// <summary>Sends signals to other processes, for which .NET has no API.</summary>
 internal static partial class Signals
 {
     public const int Kill = 9;
@@ -17,8 +17,8 @@ internal static partial class Signals
 
     private const int NoSuchProcess = 3;
 
-    /// <summary>A process that has just ended by itself needs no signal.</summary>
-    /// <exception cref="Win32Exception">It may not be sent.</exception>
+    /// <summary>Sends a signal. A process that has already exited is ignored.</summary>
+    /// <exception cref="Win32Exception">The signal could not be sent.</exception>
     public static void Send(int processId, int signal)
     {
         if (SendSignal(processId, signal) != 0 && Marshal.GetLastPInvokeError() is var error && error != NoSuchProcess)
@@ -27,7 +27,7 @@ internal static partial class Signals
         }
     }
 
-    /// <summary>Has the signal reached every thread? Known on Linux only; elsewhere it is taken for granted.</summary>
+    /// <summary>Whether every thread has stopped. Checked on Linux, and assumed elsewhere.</summary>
     public static bool IsStopped(int processId)
     {
         if (!OperatingSystem.IsLinux())

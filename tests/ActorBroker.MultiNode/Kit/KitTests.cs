@@ -8,7 +8,7 @@ namespace ActorBroker.MultiNode.Kit;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class KitTests
 {
-    /// <summary>Long enough for an answer to come, were there one.</summary>
+    /// <summary>Long enough for a response to arrive if one was sent.</summary>
     private static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(500);
 
     [Fact]

@@ -6,13 +6,13 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Kit;
 
-/// <summary>Faults between a node a, which connects, and a node b, which listens. The first byte of a connection names who has opened it.</summary>
+/// <summary>Faults between a connecting node a and a listening node b. The first byte of a connection identifies its initiator.</summary>
 [Collection(nameof(LinkProxyTests))]
 [CollectionDefinition(nameof(LinkProxyTests), DisableParallelization = true)]    // it measures delays and rates
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class LinkProxyTests(ITestOutputHelper output) : IDisposable
 {
-    /// <summary>Long enough for bytes to come, were they let through.</summary>
+    /// <summary>Long enough for bytes to arrive if the link passes them.</summary>
     private static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(200);
 
     private readonly LinkProxy _links = new();

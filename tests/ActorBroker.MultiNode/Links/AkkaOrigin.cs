@@ -3,7 +3,7 @@ using Google.Protobuf;
 
 namespace ActorBroker.MultiNode.Links;
 
-/// <summary>Reads whose connection it is from Akka.Remote's first frame, the request to associate.</summary>
+/// <summary>Reads a connection's initiator from Akka.Remote's first frame, the association request.</summary>
 /// <remarks>Format: Akka.NET's WireFormats.proto. A frame has its size in front, 4 bytes, little endian.</remarks>
 internal static class AkkaOrigin
 {
@@ -12,7 +12,7 @@ internal static class AkkaOrigin
     /// <summary>AkkaProtocolMessage.instruction, its handshakeInfo, its origin, and that address' port.</summary>
     private const int Instruction = 2, HandshakeInfo = 2, Origin = 1, Port = 3;
 
-    /// <param name="nodeAt">Node by the port that it tells others to connect to.</param>
+    /// <param name="nodeAt">Finds a node by its advertised port.</param>
     public static TryReadOrigin Reader(Func<int, string?> nodeAt) => (ReadOnlySpan<byte> head, out string? origin) =>
     {
         origin = null;

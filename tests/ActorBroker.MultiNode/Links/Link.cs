@@ -2,13 +2,13 @@ using System.Diagnostics;
 
 namespace ActorBroker.MultiNode.Links;
 
-/// <summary>The way from one node to another, for the bytes of all their connections.</summary>
-/// <remarks>Any thread.</remarks>
+/// <summary>One direction between two nodes, shared by all their connections.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class Link
 {
     private static readonly TimeSpan Retransmission = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>What a timer wakes too late is made up for, up to here: else a link has less than its rate.</summary>
+    /// <summary>Late timers are compensated up to this limit. Otherwise a link would fall short of its rate.</summary>
     private static readonly TimeSpan TimerLateness = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _lock = new();
@@ -16,7 +16,7 @@ internal sealed class Link
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TimeSpan _freeAt;
 
-    /// <summary>Connections that there are have to be reset.</summary>
+    /// <summary>Raised when existing connections must be reset.</summary>
     public event Action? WasCut;
 
     public bool IsCut => Volatile.Read(ref _fault).IsCut;
@@ -39,8 +39,8 @@ internal sealed class Link
         }
     }
 
-    /// <summary>Waits for the turn of so many bytes.</summary>
-    /// <returns>When they arrive, were there no other fault.</returns>
+    /// <summary>Waits until the rate limit admits this many bytes.</summary>
+    /// <returns>Their arrival time, unless another fault delays them.</returns>
     public async ValueTask<TimeSpan> EnterAsync(int bytes, CancellationToken end)
     {
         var fault = Volatile.Read(ref _fault);
@@ -60,7 +60,7 @@ internal sealed class Link
         return Now + fault.Delay;
     }
 
-    /// <summary>Waits until what has entered arrives.</summary>
+    /// <summary>Waits until admitted bytes arrive.</summary>
     public async ValueTask LeaveAsync(TimeSpan due, CancellationToken end)
     {
         if (due - Now is var early && early > TimeSpan.Zero)
@@ -79,7 +79,7 @@ internal sealed class Link
         }
     }
 
-    /// <summary>Null: nothing is held.</summary>
+    /// <summary>Returns null if the link is not holding data back.</summary>
     private Task? Holding()
     {
         lock (_lock)

@@ -20,8 +20,8 @@ internal sealed class LinkConnection : IDisposable
     private readonly Link _back;
     private readonly CancellationTokenSource _reset;
 
-    /// <param name="opener">Belongs to the connection from now on.</param>
-    /// <param name="there">From the one who has opened it.</param>
+    /// <param name="opener">The initiator's socket, which the connection now owns.</param>
+    /// <param name="there">The link from the initiator to the listener.</param>
     public LinkConnection(Socket opener, Link there, Link back, CancellationToken end)
     {
         (_opener, _there, _back) = (opener, there, back);
@@ -34,9 +34,9 @@ internal sealed class LinkConnection : IDisposable
         }
     }
 
-    /// <summary>Ends with the connection.</summary>
+    /// <summary>Forwards data until the connection ends.</summary>
     /// <param name="port">Where the other side listens, on this machine.</param>
-    /// <param name="head">What the opener has said already.</param>
+    /// <param name="head">The bytes already read from the initiator.</param>
     public async Task RunAsync(int port, ReadOnlyMemory<byte> head)
     {
         try
@@ -49,7 +49,7 @@ internal sealed class LinkConnection : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // Both ends hear of it from Dispose.
+            // Dispose closes both ends.
         }
     }
 
@@ -82,14 +82,14 @@ internal sealed class LinkConnection : IDisposable
         }
     }
 
-    /// <summary>One end is no more. The other hears of it when the way to it lets the news through.</summary>
+    /// <summary>Propagates the reset of one end to the other, once the link lets it through.</summary>
     private async Task ResetAsync(Link way)
     {
         await way.LeaveAsync(TimeSpan.Zero, _reset.Token);
         await _reset.CancelAsync();
     }
 
-    /// <summary>Passes bytes on, in one direction, and then how they ended. That one end is closed is news for the other as bytes are: it is as late.</summary>
+    /// <summary>Forwards bytes in one direction, and then the close or reset, which is delayed like data.</summary>
     private async Task PassAsync(Socket from, ReadOnlyMemory<byte> head, Socket to, Link way, Link wayBack)
     {
         var underWay = Channel.CreateBounded<Piece>(PiecesUnderWayMax);

@@ -4,14 +4,13 @@ using System.Net.Sockets;
 
 namespace ActorBroker.MultiNode.Links;
 
-/// <summary>Finds out who has opened a connection, from the first bytes that it sends.</summary>
-/// <param name="origin">Name of a node; null: none that is known, for whom there are no faults.</param>
+/// <summary>Identifies a connection's initiator from its first bytes.</summary>
+/// <param name="origin">The node's name, or null for an unknown initiator, to which no faults apply.</param>
 /// <returns>False: more bytes are needed.</returns>
 internal delegate bool TryReadOrigin(ReadOnlySpan<byte> head, out string? origin);
 
-/// <summary>Stands before the ports of nodes, which tell others to connect to its ports instead, and does to the bytes between two nodes what a
-/// network may do.</summary>
-/// <remarks>Any thread. For protocols in which the one who connects speaks first. It listens on this machine.</remarks>
+/// <summary>A proxy that injects network faults between nodes. Nodes advertise its ports instead of their own.</summary>
+/// <remarks>Thread-safe. Listens locally, and supports protocols in which the initiator sends first.</remarks>
 internal sealed class LinkProxy : IDisposable
 {
     private readonly ConcurrentDictionary<(string From, string To), Link> _links = new();
@@ -19,12 +18,12 @@ internal sealed class LinkProxy : IDisposable
     private readonly ConcurrentBag<TcpListener> _listeners = [];
     private readonly CancellationTokenSource _end = new();
 
-    /// <summary>Names the node that has opened a connection to the one that is given, where its first bytes do not; null: they do.</summary>
+    /// <summary>Identifies the initiator of a connection to the given node when the first bytes cannot. Null uses the first bytes.</summary>
     public Func<string, Socket, string?>? OpenerOf { get; set; }
 
     /// <summary>Begins to listen for a node.</summary>
     /// <param name="port">Where the node itself listens, or will.</param>
-    /// <returns>The port for others to connect to.</returns>
+    /// <returns>The port that the node advertises.</returns>
     public int Open(string node, int port, TryReadOrigin originOf)
     {
         var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -39,7 +38,7 @@ internal sealed class LinkProxy : IDisposable
     /// <summary>The node for which this port was opened; null: none.</summary>
     public string? NodeAt(int port) => _nodes.GetValueOrDefault(port);
 
-    /// <summary>Sets what happens from now on to bytes between two nodes, also those of connections that are there.</summary>
+    /// <summary>Sets the fault between two nodes, for existing and new connections.</summary>
     public void Set(string node, string other, FaultDirection direction, LinkFault fault)
     {
         if (direction != FaultDirection.Receive)

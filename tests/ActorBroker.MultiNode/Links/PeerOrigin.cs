@@ -3,7 +3,7 @@ using System.Text;
 
 namespace ActorBroker.MultiNode.Links;
 
-/// <summary>Reads whose connection it is from the first request on a peer link: its client id is the node's name.</summary>
+/// <summary>Reads the initiator of a peer link from its first request, whose client ID is the node's name.</summary>
 internal static class PeerOrigin
 {
     /// <summary>Length of the frame, api key, version, correlation id; then the client id with its length in front.</summary>

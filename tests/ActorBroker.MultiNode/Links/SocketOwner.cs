@@ -4,19 +4,19 @@ using System.Net.Sockets;
 
 namespace ActorBroker.MultiNode.Links;
 
-/// <summary>Asks Linux which process has opened a connection on this machine: TLS does not let the first bytes tell it.</summary>
+/// <summary>Finds the local process that opened a connection, because TLS hides the initiator in the first bytes. Linux only.</summary>
 /// <remarks>Format: proc_net(5).</remarks>
 internal static class SocketOwner
 {
     private const int LocalColumn = 1, RemoteColumn = 2, InodeColumn = 9;
 
-    /// <summary>The tables are read in pieces, and a line is left out when another one goes meanwhile.</summary>
+    /// <summary>The tables are read in chunks, so a line can be missed when another is removed concurrently.</summary>
     private const int LooksMax = 5;
 
     private static readonly string[] Tables = ["/proc/net/tcp6", "/proc/net/tcp"];
 
     /// <param name="accepted">The listener's end of the connection.</param>
-    /// <returns>Null: none of these processes has the other end, or has it any more.</returns>
+    /// <returns>Null if none of these processes holds the other end.</returns>
     public static int? Among(IEnumerable<int> processIds, Socket accepted)
     {
         var (local, remote) = (PortOf(accepted.RemoteEndPoint), PortOf(accepted.LocalEndPoint));

@@ -9,28 +9,28 @@ using Akka.Actor;
 
 namespace ActorBroker.MultiNode.Roles;
 
-/// <summary>Plays a broker node, as the node program does, with an ear for the conductor.</summary>
+/// <summary>Runs a broker node as the node program does, and accepts the conductor's commands.</summary>
 internal static class BrokerRole
 {
     /// <summary>The first result once the node serves clients.</summary>
     public const string Ready = "ready";
 
-    /// <summary>Results in an <see cref="ImageSummary"/>.</summary>
+    /// <summary>Returns an <see cref="ImageSummary"/>.</summary>
     public const string Image = "image";
 
-    /// <summary>Results in the addresses of the members that Akka.Cluster knows and hears.</summary>
+    /// <summary>Returns the addresses of the reachable Akka.Cluster members.</summary>
     public const string Members = "members";
 
-    /// <summary>Results in the ids of the nodes with a vote in the metadata group.</summary>
+    /// <summary>Returns the IDs of the metadata voters.</summary>
     public const string Voters = "voters";
 
-    /// <summary>Results in the number of times that the node has begun.</summary>
+    /// <summary>Returns how often the node has started in this process.</summary>
     public const string Lives = "lives";
 
-    /// <summary>Takes a <see cref="TimeSpan"/>: so much later, or earlier, is the node's time of day from now on. Only with a <see cref="SteppedClock"/>.</summary>
+    /// <summary>Takes a <see cref="TimeSpan"/> and sets the node's wall clock offset to it. Requires a <see cref="SteppedClock"/>.</summary>
     public const string StepClock = "step-clock";
 
-    /// <summary>Takes a <see cref="NewTopic"/>, results in <see cref="TopicIsReady"/> or in the reason why it is not.</summary>
+    /// <summary>Takes a <see cref="NewTopic"/>, and returns <see cref="TopicIsReady"/> or the failure reason.</summary>
     public const string CreateTopic = "create-topic";
 
     public const string TopicIsReady = "ready";
@@ -122,12 +122,12 @@ internal static class BrokerRole
         };
     }
 
-    /// <summary>The node as it is, from one expulsion to the next.</summary>
+    /// <summary>Runs the node, and restarts it each time it is downed.</summary>
     private sealed class Life(string config, SteppedClock? clock, CancellationToken stop)
     {
         private TaskCompletionSource<BrokerNode> _node = New();
 
-        /// <summary>The one that serves clients, or the one that will. Any thread.</summary>
+        /// <summary>The node that serves clients, or the next one that will. Thread-safe.</summary>
         public Task<BrokerNode> Node => Volatile.Read(ref _node).Task;
 
         public int Number { get; private set; }

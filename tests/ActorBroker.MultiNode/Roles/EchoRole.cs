@@ -5,16 +5,16 @@ using Akka.Actor;
 
 namespace ActorBroker.MultiNode.Roles;
 
-/// <summary>Plays a bare actor system with an actor that answers with what it is told, for the kit's own tests.</summary>
+/// <summary>Runs a bare actor system with an echo actor, for the kit's own tests.</summary>
 internal static class EchoRole
 {
-    /// <summary>Results in the system's address.</summary>
+    /// <summary>Returns the system's address.</summary>
     public const string Address = "address";
 
-    /// <summary>Results in the path of a folder that the process guards.</summary>
+    /// <summary>Returns the path of a folder that the process guards.</summary>
     public const string MakeFolder = "make-folder";
 
-    /// <summary>Takes a <see cref="Question"/>, results in an <see cref="Answer"/>.</summary>
+    /// <summary>Takes a <see cref="Question"/> and returns an <see cref="Answer"/>.</summary>
     public const string Ask = "ask";
 
     public static async Task<int> RunAsync(RoleAgent agent, string config, Func<Task> obey)
@@ -50,8 +50,8 @@ internal static class EchoRole
     }
 }
 
-/// <param name="Address">Of the system whose echo is asked.</param>
+/// <param name="Address">The address of the target actor system.</param>
 internal sealed record Question(string Address, string Text, int TimeoutMs);
 
-/// <param name="Text">Null: none came in time.</param>
+/// <param name="Text">Null on a timeout.</param>
 internal sealed record Answer(string? Text, double TookMs);

@@ -7,7 +7,7 @@ internal sealed record ImageSummary(long Version, int MetadataLeader, IReadOnlyL
 {
     public NodeSummary? Node(int id) => Nodes.FirstOrDefault(node => node.Id == id);
 
-    /// <summary>So many nodes, all online, and a metadata leader.</summary>
+    /// <summary>Whether the cluster has this many nodes, all online, and a metadata leader.</summary>
     public bool IsWhole(int nodes) => MetadataLeader > 0 && Nodes.Count == nodes && Nodes.All(node => node.Status == "Online");
 
     public TopicSummary? Topic(string name) => Topics.FirstOrDefault(topic => topic.Name == name);
@@ -18,7 +18,7 @@ internal sealed record NodeSummary(int Id, string Status, int Incarnation);
 
 internal sealed record TopicSummary(string Name, IReadOnlyList<PartitionSummary> Partitions)
 {
-    /// <summary>Each partition has a leader and stays where it is.</summary>
+    /// <summary>Whether each partition has a leader and no reassignment in progress.</summary>
     public bool IsSettled => Partitions.All(partition => partition is { Leader: > 0, IsMoving: false });
 
     /// <summary>Settled on so many nodes, whose numbers of partitions differ by one at most.</summary>

@@ -1,12 +1,12 @@
 namespace ActorBroker.MultiNode.Roles;
 
-/// <summary>A clock whose time of day somebody sets, as on a machine that lost its time server. Time passes as ever.</summary>
-/// <remarks>Any thread.</remarks>
+/// <summary>A wall clock that a test can step, as on a machine that lost its time server.</summary>
+/// <remarks>Thread-safe.</remarks>
 internal sealed class SteppedClock : TimeProvider
 {
     private long _stepTicks;
 
-    /// <summary>What it is ahead of the real time.</summary>
+    /// <summary>The offset from real time.</summary>
     public TimeSpan Step
     {
         get => TimeSpan.FromTicks(Volatile.Read(ref _stepTicks));
@@ -15,6 +15,6 @@ internal sealed class SteppedClock : TimeProvider
 
     public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Step;
 
-    /// <summary>It stands: what takes time goes by the real clock, see <see cref="BrokerNodeOptions.Clock"/>.</summary>
+    /// <summary>Constant, because durations use the real clock; see <see cref="BrokerNodeOptions.Clock"/>.</summary>
     public override long GetTimestamp() => 0;
 }

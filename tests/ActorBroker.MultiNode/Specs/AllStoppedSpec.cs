@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>A whole cluster is shut down: soon nobody is left who could take anything.</summary>
+/// <summary>A whole cluster shuts down, so no node is left to take over.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class AllStoppedSpec(ITestOutputHelper output)
 {

@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>A node is killed, or stands still; its partitions have no other replica.</summary>
+/// <summary>A node is killed or paused, and its partitions have no other replica.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class DeadNodeSpec(ITestOutputHelper output)
 {
@@ -36,7 +36,7 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
         await AssertBackAsync(cluster, lost);
     });
 
-    /// <summary>Long enough to be missed, too short to be expelled.</summary>
+    /// <summary>The pause is long enough to make the node unreachable, but too short for it to be downed.</summary>
     [Fact]
     public Task A_node_that_stood_still_goes_on_with_its_partitions() => Cluster.RunAsync(3, output, async cluster =>
     {
@@ -48,7 +48,7 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
         Assert.Equal(1, await cluster[Dead].LivesAsync());
     }, Cluster.NobodyIsExpelled);
 
-    /// <summary>What a node said of others stays after its death; it must not take them with it.</summary>
+    /// <summary>A dead node's unreachability reports persist. They must not cause other nodes to be downed.</summary>
     [Fact]
     public Task A_killed_node_that_could_not_reach_another_does_not_take_it_with_it() => Cluster.RunAsync(3, output, async cluster =>
     {
@@ -62,7 +62,7 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
         Assert.Equal("Online", (await controller.ImageAsync()).Node(other)?.Status);
     }, Cluster.NobodyIsExpelled);
 
-    /// <returns>The partitions of the node that will be dead. Each partition has one record.</returns>
+    /// <returns>The partitions of the node that will fail. Each has one record.</returns>
     private static async Task<HashSet<int>> StartAsync(Cluster cluster)
     {
         await cluster.StartAsync();

@@ -7,14 +7,14 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>Records wait while their nodes are killed and their clocks are set.</summary>
+/// <summary>Delayed records survive killed nodes and clock steps.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class DelaySpec(ITestOutputHelper output)
 {
     private const string Retry = "billing.retry";
     private const string DeadLetters = "billing.dead-letters";
 
-    /// <summary>Of each kind; more than the index keeps in memory.</summary>
+    /// <summary>The number of records of each kind; more than the index keeps in memory.</summary>
     private const int Count = 1500;
 
     [Fact]
@@ -33,7 +33,7 @@ public sealed class DelaySpec(ITestOutputHelper output)
         await using var records = consumer.GetAsyncEnumerator();
         var (released, dead) = (new List<string>(), new HashSet<string>());
 
-        // The leader dies while some are released, others are on their way to the dead letters, and the rest waits.
+        // The leader dies while some records are being released, others are being dead-lettered, and the rest are pending.
         await SendAsync("later", _ => new(RetryHeaders.Reason, null));
         await cluster.AwaitImagesAsync(image => image.Topic(Retry)?.IsSettled == true, "all know its leader");
         var leader = (await cluster[1].ImageAsync()).Topic(Retry)!.Partitions[0].Leader;
@@ -43,7 +43,7 @@ public sealed class DelaySpec(ITestOutputHelper output)
         await ReadAsync(Count);
         Assert.Equal(Names("soon"), released);
 
-        // The one that was killed has to find out what was released without it, and to lead.
+        // The killed node must learn which records were released in its absence, and then lead.
         await cluster.StartAsync(leader);
         await cluster.AwaitImagesAsync(image => image.IsWhole(3), "all nodes are there");
         await client.Admin.MovePartitionsAsync([new TopicPartition(Retry, 0)], [new NodeId(leader)]);

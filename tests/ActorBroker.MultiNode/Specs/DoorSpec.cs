@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>An actor system that is no node talks to one of them, and reaches what the others lead.</summary>
+/// <summary>An external actor system uses one node's Akka gateway to reach partitions that other nodes lead.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class DoorSpec(ITestOutputHelper output)
 {

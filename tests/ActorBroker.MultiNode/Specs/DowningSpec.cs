@@ -7,7 +7,7 @@ namespace ActorBroker.MultiNode.Specs;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class DowningSpec(ITestOutputHelper output)
 {
-    /// <summary>The third one hears both. Were both expelled, it would have no majority.</summary>
+    /// <summary>The third node reaches both. If both were downed, it would have no majority.</summary>
     [Theory]
     [InlineData(1, 2)]
     [InlineData(2, 3)]

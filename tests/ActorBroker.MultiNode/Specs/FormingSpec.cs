@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>Nodes become a cluster.</summary>
+/// <summary>Cluster formation.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class FormingSpec(ITestOutputHelper output)
 {

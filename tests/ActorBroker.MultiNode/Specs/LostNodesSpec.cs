@@ -7,7 +7,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>Nodes that do not come back, and somebody who says so.</summary>
+/// <summary>Nodes are lost permanently, and the operator removes them.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class LostNodesSpec(ITestOutputHelper output)
 {

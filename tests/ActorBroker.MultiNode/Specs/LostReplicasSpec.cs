@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>Partitions that lose the majority of their replicas while the cluster goes on.</summary>
+/// <summary>Partitions lose the majority of their replicas while the cluster stays available.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class LostReplicasSpec(ITestOutputHelper output)
 {

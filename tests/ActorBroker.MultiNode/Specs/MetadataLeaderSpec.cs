@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>The node that leads the metadata is lost, for good or for a while.</summary>
+/// <summary>The metadata leader fails, permanently or temporarily.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class MetadataLeaderSpec(ITestOutputHelper output)
 {

@@ -13,10 +13,10 @@ public sealed class MinoritySpec(ITestOutputHelper output)
 
     private const string ExpelledSoon = "akka.cluster.split-brain-resolver.stable-after = 3s\n";
 
-    /// <summary>That it founds a cluster, for example.</summary>
+    /// <summary>Makes Akka log its actions, such as forming a cluster.</summary>
     private const string AkkaSaysWhatItDoes = """akka.stdout-logger-class = "ActorBroker.Observability.LogLines, ActorBroker" """;
 
-    /// <summary>Healed before anybody is expelled.</summary>
+    /// <summary>The network partition heals before any node is downed.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -52,7 +52,7 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         Assert.Equal(["alone"], await again.ConsumeAsync("orders", mine));
     }, Cluster.NobodyIsExpelled);
 
-    /// <summary>The first of the seeds goes on long enough to found a cluster of its own, which nobody else is a member of.</summary>
+    /// <summary>The first seed stays isolated long enough to form a separate one-node cluster.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
@@ -89,7 +89,7 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         return again >= 0 && lines.IndexOf("forming a new cluster", again, StringComparison.Ordinal) >= 0;
     }
 
-    /// <returns>The node that leads the metadata, or one that does not.</returns>
+    /// <returns>The metadata leader, or another node.</returns>
     internal static async Task<int> StartAsync(Cluster cluster, bool isMetadataLeader)
     {
         await cluster.StartAsync();

@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>Partitions move while other things go on between the same nodes.</summary>
+/// <summary>Partition reassignments run alongside other traffic between the same nodes.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class MoveSpec(ITestOutputHelper output)
 {
@@ -18,7 +18,7 @@ public sealed class MoveSpec(ITestOutputHelper output)
     /// <summary>100 Mbit/s.</summary>
     private static readonly LinkFault SlowLink = new(BytesPerSecond: 12_500_000);
 
-    /// <summary>What moves shares its connections with the heartbeats of the metadata's leader.</summary>
+    /// <summary>Reassignment traffic shares its connections with the metadata leader's heartbeats.</summary>
     [Fact]
     public Task Moves_over_slow_links_cost_the_metadata_no_election() => Cluster.RunAsync(3, output, async cluster =>
     {
@@ -65,7 +65,7 @@ public sealed class MoveSpec(ITestOutputHelper output)
 
     private static IEnumerable<int> Leaders(ImageSummary image) => image.Topic("orders")!.Partitions.Select(partition => partition.Leader);
 
-    /// <param name="target">Null: wherever the cluster puts it.</param>
+    /// <param name="target">Returns the target node, or null to let the cluster choose.</param>
     private static async Task MoveAsync(ClusterNode node, int partitions, Func<int, int?> target)
     {
         using var admin = node.Admin();

@@ -6,8 +6,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>Data folders of an earlier version. <c>before-replicas.zip</c> has those of the last one whose partitions had a single replica: three nodes that were stopped in
-/// order, one folder each, with 60 records in topic orders, 20 in topic payments, which group billing has read, a partition that was moved three times, and a topic that was deleted.</summary>
+/// <summary>Data folders of earlier versions. <c>before-replicas.zip</c> is from the last version without replication: one folder for each of three gracefully stopped nodes. It has 60 records in topic orders, 20 in topic payments (read by group billing), a partition that was reassigned three times, and a deleted topic.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class OldDataSpec(ITestOutputHelper output)
 {

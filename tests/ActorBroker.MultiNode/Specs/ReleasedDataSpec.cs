@@ -110,7 +110,7 @@ public sealed class ReleasedDataSpec
         Assert.Equal(before.Count + 1, (await ReadAsync(client, [Payments])).Count);
     }
 
-    /// <summary>What the release candidate could not store. The record still waits when the node stops.</summary>
+    /// <summary>Writes data that the release candidate could not store. The delayed record is still pending when the node stops.</summary>
     private static async Task WriteNewerAsync(BrokerClient client, BrokerAdmin admin)
     {
         await admin.SetPasswordAsync("shop", "pencil");

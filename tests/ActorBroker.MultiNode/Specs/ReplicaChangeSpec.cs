@@ -6,11 +6,11 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>Partitions get replicas, lose sight of them and get others, while clients write and read all the time.</summary>
+/// <summary>Replicas are added, cut off and replaced under continuous load.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class ReplicaChangeSpec(ITestOutputHelper output)
 {
-    /// <summary>Records in each partition for which a fault of the network lasts: longer than an election takes.</summary>
+    /// <summary>The duration of a network fault, in records per partition. Longer than an election takes.</summary>
     private const int Long = 500;
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
         await load.GoThroughAsync($"node {lost} is killed and loses its disk", () => cluster.Kill9Async(lost));
         Directory.Delete(cluster[lost].DataFolder, recursive: true);
         await load.GoThroughAsync($"node {lost} gets everything anew", () => StartAsync(cluster, lost));
-        await load.AwaitCopiesAsync(cluster[lost]);    // until then it has no vote that would count without the others
+        await load.AwaitCopiesAsync(cluster[lost]);    // until then its vote does not count without the other replicas
 
         var killed = await LeaderAsync(cluster, except: lost);
         await load.GoThroughAsync($"node {killed} is killed, and node {lost} has to vote", () => cluster.Kill9Async(killed));
@@ -40,13 +40,13 @@ public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
         await load.VerifyAsync();
     });
 
-    /// <summary>Less than after which a producer leaves every node that says nothing: it leaves one that leads no longer earlier.</summary>
+    /// <summary>Less than a producer's timeout for an unresponsive node: it must leave a former leader sooner.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
 
     private static ListOffsetsRequest AskEnd(bool isConfirmed) =>
         new() { ReplicaId = -1, ConfirmsLeader = isConfirmed, Topics = [new() { Name = "news", Partitions = [new() { PartitionIndex = 0, Timestamp = -1 }] }] };
 
-    /// <summary>What a leader hears while it stands still it takes no more. To readers it may say what was true before: nothing of that has changed.</summary>
+    /// <summary>A paused leader must not accept the writes that it received during the pause. It may serve stale reads, since those records have not changed.</summary>
     private static async Task PauseLeaderAsync(Cluster cluster)
     {
         await cluster[1].CreateTopicAsync("news", replicas: 3);

@@ -5,7 +5,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>The first seed node, the one that may found a cluster, is not there.</summary>
+/// <summary>The first seed node, which is the one that may form a cluster, is down.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class SeedNodeSpec(ITestOutputHelper output)
 {

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Specs;
 
-/// <summary>A process wants to be a node of a cluster where it has no place.</summary>
+/// <summary>A process tries to join a cluster to which it does not belong.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class StrangerSpec(ITestOutputHelper output)
 {

@@ -4,8 +4,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Support;
 
-/// <summary>An application with librdkafka: an idempotent producer that keeps numbering records in all partitions of a topic, and a consumer that reads along.
-/// So each partition has the records 0, 1, 2, …, each of them once.</summary>
+/// <summary>A librdkafka application: an idempotent producer writes numbered records to all partitions of a topic, and a consumer reads them. Each partition must hold 0, 1, 2, … exactly once.</summary>
 internal sealed class ClientLoad : IAsyncDisposable
 {
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(10);
@@ -37,24 +36,24 @@ internal sealed class ClientLoad : IAsyncDisposable
 
         static void Drop(object client, LogMessage message)
         {
-            // Nodes come and go.
+            // Expected while nodes fail.
         }
     }
 
-    /// <summary>Between two acknowledged records of the partition that waited longest, since <see cref="ForgetGaps"/>.</summary>
+    /// <summary>The longest time between two acknowledgements in any partition, since <see cref="ForgetGaps"/>.</summary>
     public TimeSpan LongestGap => _lanes.Max(lane => lane.LongestGap);
 
-    /// <param name="partitions">All that it has; nobody else writes to them.</param>
+    /// <param name="partitions">The topic's partition count. No other producer may write to it.</param>
     public static ClientLoad Start(Cluster cluster, string topic, int partitions) => new(cluster, topic, partitions);
 
     public override string ToString() =>
         string.Join(", ", _lanes.Select(lane => $"{_topic}-{lane.Partition}: {_sent} sent, {lane.Acknowledged} acknowledged, {lane.Read} read")) + (_consuming.Exception is { } failure ? $"; {failure.Message}" : "");
 
-    /// <summary>Gaps count from now on.</summary>
+    /// <summary>Resets the gap measurement.</summary>
     public void ForgetGaps() => Array.ForEach(_lanes, lane => lane.LongestGap = TimeSpan.Zero);
 
-    /// <summary>Waits until the consumer has all that is sent by now.</summary>
-    /// <returns>False: it has not got it in time.</returns>
+    /// <summary>Waits until the consumer has read every record sent so far.</summary>
+    /// <returns>False on a timeout.</returns>
     public async Task<bool> ReadAsync()
     {
         var sent = Volatile.Read(ref _sent);
@@ -68,8 +67,7 @@ internal sealed class ClientLoad : IAsyncDisposable
         return _lanes.All(lane => lane.Read >= sent);
     }
 
-    /// <summary>Ends the producer when all that it took is acknowledged, and the consumer when it has all of that. Fails unless both have the same: each record once,
-    /// in order, at the offset that was acknowledged.</summary>
+    /// <summary>Stops the producer once all records are acknowledged, and the consumer once it has read them. Asserts that each record was read once, in order, at its acknowledged offset.</summary>
     public async Task VerifyAsync(ITestOutputHelper output)
     {
         await _stop.CancelAsync();
@@ -89,7 +87,7 @@ internal sealed class ClientLoad : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _stopReading.CancelAsync();
-        await Task.WhenAny(Task.WhenAll(_producing, _consuming));    // what went wrong is told by VerifyAsync
+        await Task.WhenAny(Task.WhenAll(_producing, _consuming));    // VerifyAsync reports failures
         _consumer.Dispose();
         _producer.Dispose();
         _stop.Dispose();
@@ -134,7 +132,7 @@ internal sealed class ClientLoad : IAsyncDisposable
 
         public TimeSpan LongestGap { get; set; }
 
-        /// <summary>Any thread.</summary>
+        /// <summary>Thread-safe.</summary>
         public int Read => _read.Count;
 
         /// <inheritdoc cref="Read"/>

@@ -31,13 +31,13 @@ internal sealed class ClusterNode
         Process = RoleProcess.Create(Role, "broker", cluster.Conductor, Folder, ["--config", _configFile, .. cluster.HasSteppedClocks ? (string[])["--clock", "stepped"] : []]);
     }
 
-    /// <summary>From 1 on.</summary>
+    /// <summary>Starts at 1.</summary>
     public int Id { get; }
 
-    /// <summary>What it was last started with.</summary>
+    /// <summary>The options of its last start.</summary>
     public BrokerNodeOptions Options => new() { IsEmbedded = false, ConfigFile = _configFile };
 
-    /// <summary>What the conductor calls it.</summary>
+    /// <summary>Its role name at the conductor.</summary>
     public string Role { get; }
 
     public int KafkaPort { get; private set; } = FreePorts.Take();
@@ -45,33 +45,33 @@ internal sealed class ClusterNode
     /// <summary>For a listener that <see cref="Config"/> may give it.</summary>
     public int SparePort { get; } = FreePorts.Take();
 
-    /// <summary>Where others find it: at <see cref="Cluster.Links"/>.</summary>
+    /// <summary>Its advertised port, at <see cref="Cluster.Links"/>.</summary>
     public int AkkaPort { get; private set; }
 
     public string AkkaAddress => FormattableString.Invariant($"akka.tcp://ActorBroker@127.0.0.1:{AkkaPort}");
 
-    /// <summary>With its settings, its output and, in <see cref="DataFolder"/>, what it keeps.</summary>
+    /// <summary>Holds its settings, its output and <see cref="DataFolder"/>.</summary>
     public string Folder { get; }
 
-    /// <summary>Another one counts from the next start on.</summary>
+    /// <summary>A change takes effect at the next start.</summary>
     public string DataFolder { get; set; }
 
-    /// <summary>HOCON that counts from the next start on, above the cluster's.</summary>
+    /// <summary>HOCON that overrides the cluster's from the next start on.</summary>
     public string Config { get; set; } = "";
 
-    /// <summary>Path of a node program (.dll), of any version, which is the node from the next start on; null: <see cref="BrokerRole"/> is. It serves clients, and runs no commands.</summary>
+    /// <summary>The path of a node program (.dll) of any version to run from the next start on, or null for <see cref="BrokerRole"/>. A node program serves clients but runs no commands.</summary>
     public string? NodeProgram
     {
         get => Process.Understudy?[0];
         set => Process.Understudy = value is null ? null : [value, "--config", _configFile];
     }
 
-    /// <summary>Akka addresses of whom it asks for admission; null: all nodes of the cluster.</summary>
+    /// <summary>The Akka addresses of its seed nodes, or null for all nodes of the cluster.</summary>
     public IReadOnlyList<string>? Seeds { get; set; }
 
     public MultiNodeProcess Process { get; }
 
-    /// <summary>The process runs, and is not stopped.</summary>
+    /// <summary>Whether the process is running and not paused.</summary>
     public bool IsUp => Process.IsRunning && !Process.IsPaused;
 
     /// <summary>Exchanges all ports with another node; neither may be running. Link faults stay with the ports.</summary>
@@ -146,23 +146,23 @@ internal sealed class ClusterNode
     /// <summary>What this node sees of the cluster now.</summary>
     public Task<ImageSummary> ImageAsync() => RunAsync<ImageSummary>(BrokerRole.Image);
 
-    /// <summary>The members that this node's Akka.Cluster knows and hears.</summary>
+    /// <summary>The reachable members in this node's Akka.Cluster.</summary>
     public Task<string[]> MembersAsync() => RunAsync<string[]>(BrokerRole.Members);
 
-    /// <summary>Ids of the nodes that keep the metadata with a vote, as the metadata leader says.</summary>
+    /// <summary>The IDs of the metadata voters, according to the metadata leader.</summary>
     public Task<int[]> VotersAsync() => RunAsync<int[]>(BrokerRole.Voters);
 
-    /// <summary>Rises with each election of a metadata leader.</summary>
+    /// <summary>Increases with each metadata leader election.</summary>
     public async Task<int> MetadataEpochAsync()
     {
         using var admin = Admin();
         return (await admin.DescribeQuorumAsync()).Epoch.Value;
     }
 
-    /// <summary>How often the node in this process has begun: once, and once more each time that the others expelled it.</summary>
+    /// <summary>How often the node has started in this process: once, plus once for each time it was downed.</summary>
     public Task<int> LivesAsync() => RunAsync<int>(BrokerRole.Lives);
 
-    /// <summary>Sets how far the node's time of day is ahead of the real one. Only where the cluster has such clocks.</summary>
+    /// <summary>Sets the node's wall clock offset. Requires a cluster with stepped clocks.</summary>
     public Task StepClockAsync(TimeSpan step) => RunAsync<TimeSpan>(BrokerRole.StepClock, step);
 
     /// <summary>Creates a topic through this node's controller; when the task ends its partitions have leaders.</summary>
@@ -175,8 +175,7 @@ internal sealed class ClusterNode
         return outcome == BrokerRole.TopicIsReady ? null : outcome;
     }
 
-    /// <summary>As <see cref="TryCreateTopicAsync"/>, and fails when the topic is not ready. Asks again when the metadata leader has changed, as it
-    /// may on a machine that is busy.</summary>
+    /// <summary>Like <see cref="TryCreateTopicAsync"/>, but fails if the topic is not ready. Retries if the metadata leader changes, as it may on a busy machine.</summary>
     public async Task CreateTopicAsync(string name, int partitions = 1, int replicas = 1, TimeSpan? timeout = null)
     {
         var refusal = await TryCreateTopicAsync(name, partitions, replicas, timeout);
@@ -211,7 +210,7 @@ internal sealed class ClusterNode
         }
     }
 
-    /// <summary>Administration that begins with this node, in the test's process.</summary>
+    /// <summary>An admin client in the test process that bootstraps from this node.</summary>
     public BrokerAdmin Admin() => new($"127.0.0.1:{KafkaPort}");
 
     /// <summary>A Kafka client of this node, in the test's process.</summary>

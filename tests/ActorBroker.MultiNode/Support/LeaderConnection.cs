@@ -5,8 +5,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.MultiNode.Support;
 
-/// <summary>A client's connection to whoever leads a partition. When it ends, or that node leads no more, the next one is found by asking any node,
-/// as a Kafka client does.</summary>
+/// <summary>A connection to a partition's leader. When it ends or the leader changes, the new leader is looked up on any node, as a Kafka client does.</summary>
 internal sealed class LeaderConnection(Cluster cluster, string topic, int partition)
 {
     public static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(2);
@@ -15,11 +14,11 @@ internal sealed class LeaderConnection(Cluster cluster, string topic, int partit
     private KafkaClient? _client;
     private int _asked;
 
-    /// <summary>Why it was given up, and how often.</summary>
+    /// <summary>The reasons for reconnecting, with their counts.</summary>
     public string Failures => string.Join(", ", _failures.Select(pair => $"{pair.Key}: {pair.Value}"));
 
-    /// <summary>Has the leader do something, if there is one now.</summary>
-    /// <param name="ask">Its answer decides whether that node is asked again.</param>
+    /// <summary>Sends a request to the leader, if the partition has one.</summary>
+    /// <param name="ask">Sends the request. Its error code decides whether the connection is kept.</param>
     public async Task TryAsync(Func<KafkaClient, Task<ErrorCode>> ask)
     {
         try
@@ -45,7 +44,7 @@ internal sealed class LeaderConnection(Cluster cluster, string topic, int partit
         }
     }
 
-    /// <returns>Null: there is no leader now.</returns>
+    /// <returns>Null if the partition has no leader.</returns>
     private async Task<KafkaClient?> ConnectAsync()
     {
         var node = cluster.Nodes[_asked++ % cluster.Nodes.Count];

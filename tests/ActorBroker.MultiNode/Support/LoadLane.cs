@@ -18,10 +18,10 @@ internal sealed class LoadLane(Cluster cluster, string topic, int partition)
     private long _lastAt;
     private long _longestGapTicks;
 
-    /// <summary>Any thread.</summary>
+    /// <summary>Thread-safe.</summary>
     public int Acknowledged => Volatile.Read(ref _acknowledged);
 
-    /// <summary>Between two acknowledged records, the second of them after <see cref="ForgetGaps"/>.</summary>
+    /// <summary>The longest time between two acknowledgements, the second of which came after <see cref="ForgetGaps"/>.</summary>
     public TimeSpan LongestGap => TimeSpan.FromTicks(Volatile.Read(ref _longestGapTicks));
 
     public void ForgetGaps() => Volatile.Write(ref _longestGapTicks, 0);
@@ -38,8 +38,7 @@ internal sealed class LoadLane(Cluster cluster, string topic, int partition)
         await _leader.CloseAsync();
     }
 
-    /// <summary>Looks at what is in the partition. Record n of those acknowledged has its place; what else is there was sent more than once
-    /// or is the last one.</summary>
+    /// <summary>Checks that each acknowledged record is at its offset. Any other record must be a duplicate or the last one sent.</summary>
     public void Verify(IReadOnlyList<(long Offset, string Value)> records)
     {
         var values = records.ToDictionary(record => record.Offset, record => record.Value);

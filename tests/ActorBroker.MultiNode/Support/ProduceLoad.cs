@@ -3,8 +3,7 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Support;
 
-/// <summary>Keeps producing numbered records to all partitions of a topic, one at a time in each, whatever happens to the nodes, and knows
-/// what was acknowledged. Consumers read along.</summary>
+/// <summary>Produces numbered records to all partitions of a topic through all faults, one at a time per partition, and tracks the acknowledgements. Consumers read concurrently.</summary>
 internal sealed class ProduceLoad : IAsyncDisposable
 {
     private readonly Cluster _cluster;
@@ -24,7 +23,7 @@ internal sealed class ProduceLoad : IAsyncDisposable
             .. _readers.Select(reader => Task.Run(() => reader.RunAsync(_stop.Token)))]);
     }
 
-    /// <summary>Between two acknowledged records of the partition that waited longest, since <see cref="ForgetGaps"/>.</summary>
+    /// <summary>The longest time between two acknowledgements in any partition, since <see cref="ForgetGaps"/>.</summary>
     public TimeSpan LongestGap => _lanes.Max(lane => lane.LongestGap);
 
     public static ProduceLoad Start(Cluster cluster, string topic, int partitions) => new(cluster, topic, partitions);
@@ -46,18 +45,17 @@ internal sealed class ProduceLoad : IAsyncDisposable
         }
     }
 
-    /// <summary>Gaps count from now on: the first records wait for compilers.</summary>
+    /// <summary>Resets the gap measurement, because the first records wait for the JIT.</summary>
     public void ForgetGaps() => Array.ForEach(_lanes, lane => lane.ForgetGaps());
 
-    /// <summary>No more records. Those that are under way are acknowledged, or given up.</summary>
+    /// <summary>Stops producing. Records in flight are acknowledged or abandoned.</summary>
     public async Task StopAsync()
     {
         await _stop.CancelAsync();
         await _running;
     }
 
-    /// <summary>Fails unless each acknowledged record is where it was said to be, in order, with nothing that was not sent, and who has read along was
-    /// shown just that.</summary>
+    /// <summary>Asserts that each acknowledged record is at its offset and in order, that only sent records are stored, and that the consumers read exactly those.</summary>
     public async Task VerifyAsync()
     {
         foreach (var (lane, reader) in _lanes.Zip(_readers))

@@ -5,7 +5,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.MultiNode.Support;
 
-/// <summary>Reads a partition from its first record on, wherever it is led, and remembers what it was shown.</summary>
+/// <summary>Reads a partition from the beginning across leader changes, and keeps the records.</summary>
 internal sealed class ReadLane(Cluster cluster, string topic, int partition) : IAsyncDisposable
 {
     private const int WaitMs = 500;
@@ -20,10 +20,10 @@ internal sealed class ReadLane(Cluster cluster, string topic, int partition) : I
 
     public IReadOnlyList<(long Offset, string Value)> Records => _records;
 
-    /// <summary>Number of records. Any thread.</summary>
+    /// <summary>The number of records read. Thread-safe.</summary>
     public int Read => _records.Count;
 
-    /// <summary>Reads along.</summary>
+    /// <summary>Reads until stopped.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
@@ -34,7 +34,7 @@ internal sealed class ReadLane(Cluster cluster, string topic, int partition) : I
         }
     }
 
-    /// <summary>Reads up to what is the end now. For when nothing is written any more.</summary>
+    /// <summary>Reads to the current end. Call after producing has stopped.</summary>
     public async Task ReadToEndAsync()
     {
         _isAtEnd = false;
@@ -57,7 +57,7 @@ internal sealed class ReadLane(Cluster cluster, string topic, int partition) : I
         var response = await client.AskAsync<FetchResponse>(KafkaRequests.Fetch(topic, partition, _next, waitMs), 11).WaitAsync(LeaderConnection.AnswerWithin);
         var answer = response.Responses[0].Partitions[0];
         var error = (ErrorCode)answer.ErrorCode;
-        _isLost |= error == ErrorCode.OffsetOutOfRange;    // a consumer would begin somewhere else now, and skip or repeat records
+        _isLost |= error == ErrorCode.OffsetOutOfRange;    // a consumer would reset its offset now, and skip or repeat records
         _isAtEnd = error == ErrorCode.None && answer.Records is not { Length: > 0 };
         if (answer.Records is { Length: > 0 } records)
         {

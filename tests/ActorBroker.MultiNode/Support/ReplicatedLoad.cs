@@ -6,16 +6,15 @@ using Xunit.Abstractions;
 
 namespace ActorBroker.MultiNode.Support;
 
-/// <summary>Two topics with several replicas under load, while things happen to the nodes: orders by <see cref="ProduceLoad"/>, whose gaps are the
-/// broker's own, payments by <see cref="ClientLoad"/>, whose gaps are what an application sees.</summary>
+/// <summary>Load on two replicated topics during faults: orders by <see cref="ProduceLoad"/>, which measures the broker's unavailability, and payments by <see cref="ClientLoad"/>, which measures what an application sees.</summary>
 internal sealed class ReplicatedLoad : IAsyncDisposable
 {
     public const int Partitions = 3;
 
-    /// <summary>Records of each partition that show that all goes on.</summary>
+    /// <summary>The number of records per partition that demonstrates progress.</summary>
     private const int More = 50;
 
-    /// <summary>A fifth of it on an idle machine; here others may be at work, too.</summary>
+    /// <summary>Five times what an idle machine needs, because the test machine may be busy.</summary>
     private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(10);
 
     private readonly Cluster _cluster;
@@ -30,7 +29,7 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
         _payments = ClientLoad.Start(cluster, "payments", Partitions);
     }
 
-    /// <param name="replicas">At first.</param>
+    /// <param name="replicas">The initial replication factor.</param>
     public static async Task<ReplicatedLoad> StartAsync(Cluster cluster, ITestOutputHelper output, int replicas)
     {
         await cluster[1].CreateTopicAsync("orders", Partitions, replicas);
@@ -38,7 +37,7 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
         return await StartAsync(cluster, output);
     }
 
-    /// <summary>Where topics orders and payments are there already, with <see cref="Partitions"/> each.</summary>
+    /// <summary>Starts on existing topics orders and payments, with <see cref="Partitions"/> each.</summary>
     public static async Task<ReplicatedLoad> StartAsync(Cluster cluster, ITestOutputHelper output)
     {
         // As with Kafka, an idempotent producer loses its first batch when a new partition refuses that and takes the second: a log accepts unknown producers at any sequence.
@@ -48,18 +47,18 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
         return load;
     }
 
-    /// <summary>All partitions of both topics have so many replicas, and stay where they are.</summary>
+    /// <summary>Whether all partitions of both topics have this many replicas and no reassignment in progress.</summary>
     /// <param name="lost">A node that has none of them.</param>
     public static bool IsReplicated(ImageSummary image, int replicas, int lost = 0) => ((string[])["orders", "payments"]).All(
         name => image.Topic(name) is { IsSettled: true } topic && topic.Partitions.All(partition => partition.Replicas.Count == replicas && !partition.Replicas.Contains(lost)));
 
     /// <summary>Waits until all nodes that are up show so many replicas of each partition in sync.</summary>
-    /// <param name="except">A node that may hear nothing of it.</param>
+    /// <param name="except">A node whose metadata may be stale.</param>
     public Task AwaitInSyncAsync(int replicas, int except = 0) => _cluster.AwaitAllAsync(
         async node => node.Id == except || (await PartitionsAsync(node)).All(partition => partition.Leader != NodeId.None && partition.InSync.Length == replicas),
         $"{replicas} replicas are in sync");
 
-    /// <summary>Waits until a node has of both topics what the others have now.</summary>
+    /// <summary>Waits until a node has caught up with the other replicas of both topics.</summary>
     public async Task AwaitCopiesAsync(ClusterNode node)
     {
         var others = await Task.WhenAll(_cluster.Nodes.Where(other => other != node && other.IsUp).Select(SizesAsync));
@@ -82,8 +81,8 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
         return (await admin.DescribeTopicsAsync(["orders", "payments"])).SelectMany(topic => topic.Partitions);
     }
 
-    /// <summary>Does something, waits until records are acknowledged and read in all partitions again, and writes how long nobody's were.</summary>
-    /// <param name="gapMax">Null: as long as it may take to find another leader.</param>
+    /// <summary>Runs a fault, waits until all partitions acknowledge and serve records again, and reports the longest gap.</summary>
+    /// <param name="gapMax">Null allows the time of a failover.</param>
     public async Task GoThroughAsync(string what, Func<Task> happening, TimeSpan? gapMax = null)
     {
         _orders.ForgetGaps();
@@ -98,7 +97,7 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
     /// <summary>Waits until so many more records are acknowledged in each partition: time that passes under load.</summary>
     public Task AdvanceAsync(int records) => _orders.AdvanceAsync(records);
 
-    /// <summary>Ends the load, and fails unless everything acknowledged is where it was said to be, once, in order, and the consumers have skipped nothing.</summary>
+    /// <summary>Stops the load. Asserts that each acknowledged record is at its offset, once and in order, and that the consumers skipped none.</summary>
     public async Task VerifyAsync()
     {
         await _payments.VerifyAsync(_output);

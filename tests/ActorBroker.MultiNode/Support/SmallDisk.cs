@@ -30,8 +30,8 @@ internal sealed class SmallDisk : IDisposable
         return new SmallDisk(path);
     }
 
-    /// <summary>Takes the room that is left.</summary>
-    /// <param name="leaving">All but so many bytes of it.</param>
+    /// <summary>Fills the free space.</summary>
+    /// <param name="leaving">The number of bytes to leave free.</param>
     public void Fill(int leaving = 0)
     {
         const int Unbuffered = 1;
@@ -53,7 +53,7 @@ internal sealed class SmallDisk : IDisposable
             }
             catch (IOException)
             {
-                // Full for so many bytes: fewer may fit.
+                // A smaller write may still fit.
             }
         }
     }

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace ActorBroker.Clients.Acceptance.Drivers;
 
-/// <summary>What a producing client was told, as it arrives: the place of each acknowledged record.</summary>
+/// <summary>Collects the partition and offset of each record that a producer reports as acknowledged.</summary>
 /// <remarks>Filled from the client's output on a pool thread, read by the test.</remarks>
 internal sealed class AckLog
 {
@@ -19,7 +19,7 @@ internal sealed class AckLog
         }
     }
 
-    /// <summary>Index in the list of sent records, and where the broker said that it is.</summary>
+    /// <summary>The acknowledged partition and offset, by index in the list of sent records.</summary>
     public IReadOnlyDictionary<int, (int Partition, long Offset)> Places
     {
         get

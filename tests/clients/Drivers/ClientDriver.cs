@@ -3,7 +3,7 @@ using ActorBroker.Clients.Acceptance.Records;
 
 namespace ActorBroker.Clients.Acceptance.Drivers;
 
-/// <summary>One client library behind the few things that the suite asks of all of them.</summary>
+/// <summary>Adapts one client library to the operations that the suite runs on all of them.</summary>
 internal abstract class ClientDriver(string name, ClientProgram program)
 {
     protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
@@ -29,10 +29,10 @@ internal abstract class ClientDriver(string name, ClientProgram program)
     /// <returns>Completes when the client ended; fails when a record was refused or the client did.</returns>
     public abstract Task ProduceAsync(string broker, IReadOnlyList<KafkaRecord> records, ProduceOptions options, AckLog acks);
 
-    /// <summary>Reads every partition from its beginning to its present end, and on until so many records are there.</summary>
+    /// <summary>Reads every partition from its beginning to its current end, and continues until it has this many records.</summary>
     public abstract Task<IReadOnlyList<KafkaRecord>> ConsumeAsync(string broker, IReadOnlyList<string> topics, int countMin = 0);
 
-    /// <summary>Reads exactly so many records as the only member of a group, commits behind them and leaves.</summary>
+    /// <summary>Reads exactly this many records as the only member of a group, commits their offsets and leaves.</summary>
     public abstract Task<IReadOnlyList<KafkaRecord>> ConsumeInGroupAsync(string broker, string group, string topic, int count);
 
     public override string ToString() => Name;

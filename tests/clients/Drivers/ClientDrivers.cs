@@ -14,13 +14,13 @@ internal static class ClientDrivers
     public static ScriptDriver ConfluentPython { get; } = new("confluent-kafka", ClientPrograms.ConfluentPython,
         () => Task.FromResult<string[]>([ClientPrograms.SystemPython, ClientPrograms.Script("cfk.py")]));
 
-    /// <summary>With what makes short runs start sooner.</summary>
+    /// <summary>Uses JVM options that shorten start-up.</summary>
     public static ScriptDriver KafkaJava { get; } = new("kafka-java", ClientPrograms.KafkaJava,
         () => Task.FromResult<string[]>(["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", ClientPrograms.JavaPath, "Jkc"]));
 
     public static ConfluentNetDriver ConfluentNet { get; } = new();
 
-    /// <summary>Not a Kafka client: it comes through the other door, to the same records.</summary>
+    /// <summary>The native .NET client, which reads and writes the same records.</summary>
     public static NativeDriver Native { get; } = new();
 
     public static IReadOnlyList<ClientDriver> All { get; } = [Kcat, KafkaPython, KafkaJs, ConfluentPython, KafkaJava, ConfluentNet, Native];
@@ -35,7 +35,7 @@ internal static class ClientDrivers
         return driver;
     }
 
-    /// <summary>Those whose programs are installed; where clients are required, all.</summary>
+    /// <summary>The drivers whose programs are installed, or all if clients are required.</summary>
     public static async Task<IReadOnlyList<ClientDriver>> PresentAsync()
     {
         var present = new List<ClientDriver>();

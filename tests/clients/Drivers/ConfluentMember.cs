@@ -4,7 +4,7 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Clients.Acceptance.Drivers;
 
-/// <summary>A member of a group that reads until it is told to leave, and commits what it has read when it gives partitions up.</summary>
+/// <summary>A group member that reads until it is disposed, and commits its offsets when partitions are revoked.</summary>
 internal sealed class ConfluentMember : IAsyncDisposable
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
@@ -15,14 +15,14 @@ internal sealed class ConfluentMember : IAsyncDisposable
     private int _lost;
 
     /// <param name="topic">A name, or a pattern that begins with ^.</param>
-    /// <param name="classic">How members of the classic protocol share out; null: it speaks the new protocol.</param>
-    /// <param name="instance">Null: it is no static member.</param>
+    /// <param name="classic">The assignment strategy of the classic protocol, or null for the consumer protocol.</param>
+    /// <param name="instance">The instance ID of a static member, or null.</param>
     public ConfluentMember(string broker, string group, string topic, PartitionAssignmentStrategy? classic = null, string? instance = null)
         : this(new Dictionary<string, string> { ["bootstrap.servers"] = broker }, group, topic, classic, instance)
     {
     }
 
-    /// <param name="settings">Where the brokers are, and how to come in; belong to the member.</param>
+    /// <param name="settings">The bootstrap and authentication settings, which the member now owns.</param>
     public ConfluentMember(Dictionary<string, string> settings, string group, string topic, PartitionAssignmentStrategy? classic = null, string? instance = null)
     {
         var config = new ConsumerConfig(settings)
@@ -49,7 +49,7 @@ internal sealed class ConfluentMember : IAsyncDisposable
 
     public int Assigned => _assigned.Count;
 
-    /// <summary>Partitions that it had to give up until now.</summary>
+    /// <summary>The number of partitions revoked so far.</summary>
     public int Lost => Volatile.Read(ref _lost);
 
     public async ValueTask DisposeAsync()
@@ -73,7 +73,7 @@ internal sealed class ConfluentMember : IAsyncDisposable
             }
             catch (ConsumeException e) when (!e.Error.IsFatal)
             {
-                // A topic that is not there yet, or a node that is away: it goes on by itself.
+                // The topic does not exist yet, or a node is down. The consumer recovers by itself.
             }
         }
 

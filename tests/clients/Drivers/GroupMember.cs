@@ -4,7 +4,7 @@ using ActorBroker.Clients.Acceptance.Records;
 
 namespace ActorBroker.Clients.Acceptance.Drivers;
 
-/// <summary>A client that sits in a consumer group beside others, so that partitions are shared out.</summary>
+/// <summary>A client process that is one of several members of a consumer group.</summary>
 internal sealed class GroupMember : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -28,7 +28,7 @@ internal sealed class GroupMember : IAsyncDisposable
     /// <summary>Completes when the member has read all that it was asked to and committed.</summary>
     public Task DoneAsync() => SeeAsync("done");
 
-    /// <summary>Completes when the member has read so many records and then found nothing several times. kafka-python says so.</summary>
+    /// <summary>Completes when the member has read this many records and then polled several times without a result. Reported by kafka-python.</summary>
     public Task WaitsAsync(int behind) => SeeAsync(string.Create(CultureInfo.InvariantCulture, $"waits {behind}"));
 
     /// <summary>Makes the member leave the group and end.</summary>
@@ -41,7 +41,7 @@ internal sealed class GroupMember : IAsyncDisposable
         return RecordFile.Read(_records);
     }
 
-    /// <summary>The group is told nothing.</summary>
+    /// <summary>Kills the member without leaving the group.</summary>
     public Task KillAsync() => _process.KillAsync();
 
     public async ValueTask DisposeAsync()

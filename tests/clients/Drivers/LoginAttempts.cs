@@ -3,18 +3,18 @@ using Confluent.Kafka;
 
 namespace ActorBroker.Clients.Acceptance.Drivers;
 
-/// <summary>One way to come into a closed node.</summary>
-/// <param name="Mechanism">Of SASL, or SSL: by a certificate.</param>
+/// <summary>One way to authenticate to a secured node.</summary>
+/// <param name="Mechanism">A SASL mechanism, or SSL for a client certificate.</param>
 /// <param name="Secret">A password, a token, or a file with a certificate and its key.</param>
 internal sealed record Login(string Broker, string Mechanism, string Secret);
 
-/// <summary>Has clients write one record for each of several logins, all at once.</summary>
+/// <summary>Has clients write one record with each of several credentials, concurrently.</summary>
 internal sealed class LoginAttempts(ClosedNode closed, string topic)
 {
     public const string Ok = "ok";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
-    /// <returns>For each <see cref="Ok"/>, or what the client says.</returns>
+    /// <returns>For each attempt, <see cref="Ok"/> or the client's error.</returns>
     public async Task<string[]> RunAsync(string client, params Login[] logins) => client switch
     {
         "kafkajs" => await ScriptAsync(ClientPrograms.KafkaJs, logins),
@@ -23,7 +23,7 @@ internal sealed class LoginAttempts(ClosedNode closed, string topic)
         _ => await Task.WhenAll(logins.Select(ConfluentAsync)),
     };
 
-    /// <summary>By the names that librdkafka has for them.</summary>
+    /// <summary>The credentials as librdkafka settings.</summary>
     public Dictionary<string, string> SettingsOf(Login login)
     {
         Dictionary<string, string> settings = login.Mechanism switch

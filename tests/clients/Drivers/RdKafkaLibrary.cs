@@ -7,8 +7,7 @@ namespace ActorBroker.Clients.Acceptance.Drivers;
 /// <summary>The librdkafka that comes with Confluent.Kafka.</summary>
 internal static class RdKafkaLibrary
 {
-    /// <summary>The package's first choice wants a libsasl2 that Debian does not have; then the machine's own librdkafka, which may be years old, would be
-    /// taken without a word.</summary>
+    /// <summary>The package's preferred build needs a libsasl2 that Debian lacks. It would then silently fall back to the system's librdkafka, which may be years old.</summary>
     [ModuleInitializer]
     [SuppressMessage("Usage", "CA2255", Justification = "This assembly is the program of its tests, and any of them may be the first to load librdkafka.")]
     internal static void Choose()
@@ -20,7 +19,7 @@ internal static class RdKafkaLibrary
         }
         catch (InvalidOperationException)
         {
-            // Another assembly of tests in this process has chosen already, the same.
+            // Another test assembly in this process has already loaded the same build.
         }
     }
 }

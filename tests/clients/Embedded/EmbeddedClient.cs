@@ -11,10 +11,10 @@ internal abstract class EmbeddedClient : IAsyncDisposable
 
     public static EmbeddedClient Create(string name, string bootstrap) => name == "native" ? new NativeClient(bootstrap) : new ConfluentClient(bootstrap);
 
-    /// <returns>The record's offset. Fails with the broker's words.</returns>
+    /// <returns>The record's offset. Fails with the broker's error message.</returns>
     public abstract Task<long> SendAsync(string topic, string value);
 
-    /// <summary>Reads on where the group was, as its only member, and commits.</summary>
+    /// <summary>Reads from the group's committed offsets as its only member, and commits.</summary>
     public abstract Task<IReadOnlyList<string>> ReadAsync(string group, string topic, int count);
 
     public abstract ValueTask DisposeAsync();

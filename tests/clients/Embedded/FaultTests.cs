@@ -6,7 +6,7 @@ using ErrorCode = ActorBroker.Kafka.ErrorCode;
 
 namespace ActorBroker.Clients.Acceptance.Embedded;
 
-/// <summary>What a test orders from a broker in its own process is felt by clients as from a real cluster, and nothing is lost by it.</summary>
+/// <summary>Faults injected into an embedded broker affect clients as those of a real cluster do, and lose no data.</summary>
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class FaultTests
 {

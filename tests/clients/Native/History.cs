@@ -4,8 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Clients.Acceptance.Native;
 
-/// <summary>What was acknowledged and what was read, and whether the two fit: no acknowledged record is lost, none is there twice, the
-/// records of a key are in the order in which they were sent, and no offset is read twice or left out. Any thread may note.</summary>
+/// <summary>Checks the consumed records against the acknowledged ones: none is lost or duplicated, each key's records are in send order, and no offset is repeated or skipped. Any thread may add records.</summary>
 /// <remarks>Records are named by key and number in the key: the value is <c>key:number</c>.</remarks>
 internal sealed class History
 {

@@ -56,7 +56,7 @@ public sealed class MixedGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
         Task<Drivers.GroupMember> JoinAsync() => other.JoinGroupAsync(node.Broker, topic, topic, Partitions / 2 * RecordsEach);
     }
 
-    /// <summary>The other has group.protocol=consumer: the broker shares out, and the native consumer does what it is told.</summary>
+    /// <summary>The other member has group.protocol=consumer, so the broker assigns the partitions and the native consumer follows.</summary>
     [Fact]
     public async Task They_share_the_partitions_with_a_member_of_the_new_protocol_and_have_them_all_when_it_is_gone()
     {

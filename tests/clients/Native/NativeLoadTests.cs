@@ -45,7 +45,7 @@ public sealed class NativeLoadTests
         Assert.True(await reader.MoveNextAsync());
         var before = ResidentBytes(node.ProcessId);
 
-        // From here on nobody asks for a record, while many more come.
+        // From here on the consumer requests no records, while many more are produced.
         await WriteAsync(producer, "deaf", 512 * MiB, patience.Token);
 
         var grown = ResidentBytes(node.ProcessId) - before;
@@ -89,7 +89,7 @@ public sealed class NativeLoadTests
         await Task.WhenAll(inFlight);
     }
 
-    /// <summary>Memory of its own, without the files it has mapped.</summary>
+    /// <summary>The resident memory, excluding mapped files.</summary>
     private static long ResidentBytes(int processId)
     {
         var line = File.ReadLines($"/proc/{processId.ToString(CultureInfo.InvariantCulture)}/status").First(one => one.StartsWith("RssAnon:", StringComparison.Ordinal));

@@ -32,7 +32,7 @@ public sealed class OtherBrokerTests
             await foreach (var record in consumer.WithCancellation(end.Token))
             {
                 read.Add(record.Value);
-                if (seen.Add(record.Value) && seen.Count >= Count / 2 * (member + 1)) break;    // what an enumeration ends with counts as not processed, and comes again
+                if (seen.Add(record.Value) && seen.Count >= Count / 2 * (member + 1)) break;    // the last record of an enumeration counts as unprocessed and is redelivered
             }
         }
 

@@ -5,10 +5,7 @@ using System.Net.Sockets;
 
 namespace ActorBroker.Clients.Acceptance.Programs;
 
-/// <summary>
-/// Stands between clients and the node and loses chosen answers to produce requests: the node has written the records,
-/// the connection ends, the client knows nothing. The node must advertise the proxy's port.
-/// </summary>
+/// <summary>A proxy that drops selected produce responses and closes the connection, so the client does not learn that its records were written. The node must advertise the proxy's port.</summary>
 internal sealed class AnswerLosingProxy : IAsyncDisposable
 {
     private const short ProduceKey = 0;
@@ -23,7 +20,7 @@ internal sealed class AnswerLosingProxy : IAsyncDisposable
     private int _answers;
     private int _lost;
 
-    /// <param name="lose">Which answers to produce requests are lost, counted from 1 over all connections.</param>
+    /// <param name="lose">The produce responses to drop, counted from 1 across all connections.</param>
     public AnswerLosingProxy(IReadOnlySet<int> lose)
     {
         _lose = lose;
@@ -36,8 +33,8 @@ internal sealed class AnswerLosingProxy : IAsyncDisposable
 
     public int AnswersLost => _lost;
 
-    /// <summary>Says where the node listens; until then connections are closed at once.</summary>
-    /// <param name="whenLost">Runs after the answer came and before its connection ends.</param>
+    /// <summary>Sets the node's port. Until then, connections are closed immediately.</summary>
+    /// <param name="whenLost">Runs after the response has arrived and before its connection is closed.</param>
     public void PassTo(int nodePort, Func<Task> whenLost) => (_nodePort, _whenLost) = (nodePort, whenLost);
 
     public async ValueTask DisposeAsync()

@@ -2,7 +2,7 @@ namespace ActorBroker.Clients.Acceptance.Programs;
 
 /// <summary>One client program of the suite.</summary>
 /// <param name="Install">The command that installs it, run as root in the top folder of the repository.</param>
-/// <param name="IsHere">Looks for it; called once.</param>
+/// <param name="IsHere">Checks whether it is installed. Called once.</param>
 internal sealed record ClientProgram(string Name, string Install, Func<Task<bool>> IsHere)
 {
     private readonly Lazy<Task<bool>> _isHere = new(IsHere);

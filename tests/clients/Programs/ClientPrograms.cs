@@ -10,7 +10,7 @@ internal static class ClientPrograms
     public const string SystemPython = "/usr/bin/python3";
     public const string RequireVariable = "ACTORBROKER_REQUIRE_CLIENTS";
 
-    /// <summary>Both at once: npm removes what it is not told.</summary>
+    /// <summary>Installs both at once, because npm removes packages that the command does not name.</summary>
     private const string NpmInstall = "npm install --prefix artifacts/clients --no-save --no-package-lock kafkajs @platformatic/kafka@1 s3rver";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -34,7 +34,7 @@ internal static class ClientPrograms
 
     public static ClientProgram Chromium { get; } = new("chromium", "apt-get install -y chromium", () => SucceedsAsync("chromium", "--version"));
 
-    /// <summary>A server that speaks like S3.</summary>
+    /// <summary>An S3-compatible server.</summary>
     public static ClientProgram S3rver { get; } = new("s3rver", NpmInstall, () => SucceedsAsync("node", "-e", "require('s3rver')"));
 
     public static ClientProgram SinkTargets { get; } = new("OpenSearch, SeaweedFS and DuckDB",
@@ -53,7 +53,7 @@ internal static class ClientPrograms
     /// <summary>Restored with the tests.</summary>
     public static ClientProgram ConfluentNet { get; } = new("confluent-net", "nothing", () => Task.FromResult(true));
 
-    /// <summary>Kafka's own client. Trino brings it along.</summary>
+    /// <summary>The Apache Kafka Java client, as shipped with Trino.</summary>
     public static ClientProgram KafkaJava { get; } = new("kafka-java",
         "apt-get install -y default-jdk-headless; micromamba create -y -p artifacts/clients/java --no-deps -c conda-forge trino-server",
         () => SucceedsAsync("javac", "-cp", JavaPath, "-d", AppContext.BaseDirectory, Script("Jkc.java")));

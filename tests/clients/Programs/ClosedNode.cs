@@ -8,7 +8,7 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace ActorBroker.Clients.Acceptance.Programs;
 
-/// <summary>A node as <c>actorbroker security init</c> closes it, with a user for the clients of a class.</summary>
+/// <summary>A node secured by <c>actorbroker security init</c>, with a user for the clients of a test class.</summary>
 public sealed class ClosedNode : IAsyncLifetime, IDisposable
 {
     public const string User = "app";
@@ -21,10 +21,10 @@ public sealed class ClosedNode : IAsyncLifetime, IDisposable
 
     internal NodeProcess Node => _node!;
 
-    /// <summary>File with what its certificate is believed by.</summary>
+    /// <summary>The CA certificate file.</summary>
     internal string Authority => Path.Combine(Folder, "authority.crt");
 
-    /// <summary>Where clients show a certificate instead of logging in: one for NAME@services is that of the user NAME.</summary>
+    /// <summary>The mTLS listener. A certificate for NAME@services authenticates the user NAME.</summary>
     internal string MutualBroker => $"127.0.0.1:{_mutualPort}";
 
     private string Folder => Path.Combine(_folder.Path, "closed");
@@ -54,7 +54,7 @@ public sealed class ClosedNode : IAsyncLifetime, IDisposable
         return new BrokerAdmin(new AdminOptions(Node.Broker) { Security = ClientSecurity.Of(settings) });
     }
 
-    /// <summary>For <see cref="User"/>, by the issuer that the node believes.</summary>
+    /// <summary>A token for <see cref="User"/> from the issuer that the node trusts.</summary>
     internal string Token(string audience = "brokers") => new JsonWebTokenHandler().CreateToken(new SecurityTokenDescriptor
     {
         Issuer = "issuer",
@@ -71,7 +71,7 @@ public sealed class ClosedNode : IAsyncLifetime, IDisposable
         return Write($"{certificate}\n{key}\n");
     }
 
-    /// <returns>A new file with this in it.</returns>
+    /// <returns>A new file with this text.</returns>
     internal string Write(string text)
     {
         var file = Path.Combine(Folder, Path.GetRandomFileName());
@@ -96,7 +96,7 @@ public sealed class ClosedNode : IAsyncLifetime, IDisposable
         return Write($$"""{"keys":[{"kty":"RSA","kid":"1","n":"{{Base64UrlEncoder.Encode(key.Modulus)}}","e":"{{Base64UrlEncoder.Encode(key.Exponent)}}"}]}""");
     }
 
-    /// <summary>The command line tool, which has to succeed.</summary>
+    /// <summary>Runs the command line tool and asserts that it succeeds.</summary>
     internal static async Task RunAsync(params string[] arguments)
     {
         var (exitCode, output) = await ChildProcess.RunAsync("dotnet", [Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll"), .. arguments], TimeSpan.FromSeconds(60));

@@ -2,8 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Clients.Acceptance.Programs;
 
-/// <summary>The mock cluster of librdkafka, a broker that is not ours, as long as a kcat runs that has nothing to send. It creates topics
-/// by itself, with four partitions, and has neither CreateTopics nor DeleteTopics.</summary>
+/// <summary>librdkafka's mock cluster, a third-party broker hosted by an idle kcat process. It auto-creates topics with four partitions, and supports neither CreateTopics nor DeleteTopics.</summary>
 internal sealed partial class MockCluster : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
@@ -18,7 +17,7 @@ internal sealed partial class MockCluster : IAsyncDisposable
     {
         var address = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        // The broker that is named is not asked; input stays open and empty.
+        // The named broker is never contacted. Standard input stays open and empty.
         var kcat = ChildProcess.Start("kcat", ["-b", "unused:1", "-P", "-t", "unused", "-X", "test.mock.num.brokers=1"], onErrorLine: line =>
         {
             if (ReplacedBy().Match(line) is { Success: true } match) address.TrySetResult(match.Groups[1].Value);

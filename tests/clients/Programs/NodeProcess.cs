@@ -22,10 +22,10 @@ internal sealed class NodeProcess : IAsyncDisposable
 
     public int AkkaPort { get; private set; } = FreePorts.Take();
 
-    /// <summary>Where it tells its health and its metrics.</summary>
+    /// <summary>The port of its health and metrics endpoints.</summary>
     public int HttpPort { get; private set; }
 
-    /// <summary>What other nodes join.</summary>
+    /// <summary>Its address as a seed node.</summary>
     public string AkkaAddress => $"akka.tcp://ActorBroker@127.0.0.1:{AkkaPort.ToString(CultureInfo.InvariantCulture)}";
 
     public int ProcessId => _process!.Id;
@@ -76,7 +76,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         _process = ChildProcess.Start("dotnet", arguments, line =>
         {
             if (PortOf(line, "kafka") is { } kafka && PortOf(line, "akka") is { } akka && PortOf(line, "http") is { } http) ready.TrySetResult((kafka, akka, http));
-        }, workingFolder: _folder.Path); // where no broker.hocon lies about
+        }, workingFolder: _folder.Path);    // a folder without a broker.hocon
         var exit = _process.ExitAsync(StartPatience);
         if (await Task.WhenAny(ready.Task, exit) != ready.Task)
         {
@@ -110,7 +110,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         _folder.Dispose();
     }
 
-    /// <summary>"ready node=1 kafka=127.0.0.1:9092 akka=akka.tcp://ActorBroker@127.0.0.1:2551 ..." is the line that says so.</summary>
+    /// <summary>Parses a port from the line "ready node=1 kafka=127.0.0.1:9092 akka=akka.tcp://ActorBroker@127.0.0.1:2551 ...".</summary>
     private static int? PortOf(string line, string door)
     {
         if (!line.StartsWith("ready ", StringComparison.Ordinal)) return null;

@@ -14,7 +14,7 @@ internal sealed class ThreeNodes : IAsyncDisposable
 
     public NodeProcess this[int index] => _nodes[index];
 
-    /// <param name="balanceDelay">After it partitions move to a node that is back.</param>
+    /// <param name="balanceDelay">The delay before partitions are reassigned to a node that has returned.</param>
     public static async Task<ThreeNodes> StartAsync(string balanceDelay = "1s", string[]? settings = null)
     {
         var cluster = new ThreeNodes();
