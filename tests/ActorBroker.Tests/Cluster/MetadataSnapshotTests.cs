@@ -43,7 +43,7 @@ public sealed class MetadataSnapshotTests
         }
     }
 
-    /// <summary>As a leader that has gone mad would send it.</summary>
+    /// <summary>As a faulty leader could send it.</summary>
     [Theory]
     [InlineData(-1)]
     [InlineData(3)]

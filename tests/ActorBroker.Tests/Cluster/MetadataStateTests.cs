@@ -134,7 +134,7 @@ public sealed class MetadataStateTests
     [Fact]
     public void Followers_lag_until_their_leader_says_otherwise_or_another_is_elected()
     {
-        var state = Replicated().Apply(new InSyncChanged([new LaggingReplicas(Id(1), 0, 2, [3, 1])]));    // by node 2, of whose election the next event tells
+        var state = Replicated().Apply(new InSyncChanged([new LaggingReplicas(Id(1), 0, 2, [3, 1])]));    // from node 2, whose election is the next event
         Assert.Equal([3], Lagging(state));
         Assert.False(state.Image.IsInSync(state.Image.Topics["orders"].Partitions[0], new NodeId(3)));
 
@@ -179,7 +179,7 @@ public sealed class MetadataStateTests
         var partition = state.Image.Topics["orders"].Partitions[0];
         Assert.Equal((replicas, leader, epochAfter), (string.Join(',', partition.Replicas), partition.Leader.Value, partition.Epoch.Value));
 
-        // Who is replaced leaves the group after the other has come.
+        // The old replica leaves the group after its replacement has joined.
         Assert.Equal(from > 0 && to > 0 ? new PartitionMove(-3, new NodeId(from), NodeId.None) : null, partition.Move);
         var after = state.Apply(new MoveFinished(Id(1), 0, -3, epoch, reporter)).Image.Topics["orders"].Partitions[0];
         Assert.Equal((replicas, null), (string.Join(',', after.Replicas), after.Move));
@@ -203,7 +203,7 @@ public sealed class MetadataStateTests
     {
         Assert.True(IsAsCreated(Replicated()));
         Assert.False(IsAsCreated(Replicated().Apply(new LeadersElected(1, [new LedTopic(Id(1), [0], [2])]))));
-        Assert.True(IsAsCreated(Replicated().Apply(new PartitionsPlaced([new PlacedPartition(Id(1), 0, 3, [3, 1, 2])]))));    // which says who is to lead, and not who leads
+        Assert.True(IsAsCreated(Replicated().Apply(new PartitionsPlaced([new PlacedPartition(Id(1), 0, 3, [3, 1, 2])]))));    // sets the preferred leader, not the current one
         var added = Replicated().Apply(new MovesStarted([new StartedMove(Id(1), 0, 3, -1, 4)]));
         Assert.True(IsAsCreated(added));
         Assert.False(IsAsCreated(added.Apply(new MoveFinished(Id(1), 0, 3, 1, 1))));
@@ -220,7 +220,7 @@ public sealed class MetadataStateTests
         Assert.Equal(2, Reassignment.Of(state.Image, partition)!.Missing);
         Assert.Equal(MetadataText.Of(state), MetadataText.Of(MetadataState.From(state.ToSnapshot(), 2)));
 
-        // Those that were given up are not heard any more; and who has led since has not lost anything.
+        // Reports from dropped replicas are ignored, and a later leader has lost nothing.
         Assert.Equal(NodeId.None, state.Apply(new LeadersElected(2, [new LedTopic(Id(1), [0], [102])])).Image.Topics["orders"].Partitions[0].Leader);
         var led = state.Apply(new LeadersElected(3, [new LedTopic(Id(1), [0], [102])]));
         Assert.False(led.Image.Topics["orders"].Partitions[0].IsLeftAlone);

@@ -3,10 +3,10 @@ using ActorBroker.Cluster;
 
 namespace ActorBroker.Tests.Cluster;
 
-/// <summary>Everything that a metadata state says, in one order, for comparing.</summary>
+/// <summary>Canonical text of a metadata state, for comparisons.</summary>
 internal static class MetadataText
 {
-    /// <summary>With the version that it holds for.</summary>
+    /// <summary>Includes the metadata version.</summary>
     public static string Of(MetadataState state) => $"{state.Image.Version}: {WithoutVersion(state)}";
 
     public static string WithoutVersion(MetadataState state)

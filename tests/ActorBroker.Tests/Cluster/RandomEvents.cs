@@ -2,7 +2,7 @@ using ActorBroker.Cluster;
 
 namespace ActorBroker.Tests.Cluster;
 
-/// <summary>Events of few topics, nodes and moves, so that many fit what came before them and many do not.</summary>
+/// <summary>Random events over a few topics, nodes and reassignments, so that many apply to the current state and many do not.</summary>
 internal sealed class RandomEvents(int seed)
 {
     private static readonly string[] Names = ["orders", "payments", "audit", "clicks"];

@@ -9,7 +9,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Cluster;
 
-/// <summary>Files whose checksums are right, and whose content is not.</summary>
+/// <summary>Files with valid checksums and invalid content.</summary>
 public sealed class StoredStateTests
 {
     [Theory]
@@ -27,7 +27,7 @@ public sealed class StoredStateTests
     public void What_was_added_later_may_be_missing() =>
         Assert.Equal(new TermStarted(3, 1), StateSerializer.Read("term-started-1", """{"Term":3,"VotedFor":1}"""u8));
 
-    /// <summary>As a node wrote it when every partition had one replica.</summary>
+    /// <summary>The format from when every partition had one replica.</summary>
     [Fact]
     public void A_snapshot_of_before_there_were_several_replicas_is_read()
     {

@@ -91,7 +91,7 @@ public sealed class HoconTests
         Assert.Equal(value.Trim(), Read($"a = ${{{name}}}").Config.GetString("a"));
     }
 
-    /// <summary>Akka's reader drops a section that a reference gave when the key is given more; what it does find is the same.</summary>
+    /// <summary>Akka's parser drops a substituted section when its key is extended later. The values that it does find must match.</summary>
     [Theory]
     [InlineData(typeof(ActorSystem))]
     [InlineData(typeof(RemoteSettings))]

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace ActorBroker.Tests.Configuration;
 
-/// <summary>Files as people, editors and other systems leave them.</summary>
+/// <summary>Settings files as operators, editors and other systems write them.</summary>
 public sealed class SettingsFileTests : IDisposable
 {
     private const string Settings = "broker {\n  # für alle\n  rack = \"größer\"\n}\n";

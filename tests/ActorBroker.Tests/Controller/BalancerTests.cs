@@ -171,7 +171,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
         Assert.Empty(moves);
     }
 
-    /// <summary>Up to six nodes, the first of them online, and up to five topics that lie anyhow.</summary>
+    /// <summary>Up to six nodes, the first of them online, and up to five randomly placed topics.</summary>
     private static Gen<(ClusterImage Image, int MovesMax, int MovesPerNodeMax)> Cases =>
         from statuses in Gen.ArrayOf(Gen.Elements(NodeStatus.Online, NodeStatus.Online, NodeStatus.Draining, NodeStatus.Offline), 5)
         from count in Gen.Choose(0, 5)
@@ -184,11 +184,11 @@ public sealed class BalancerTests(ITestOutputHelper output)
                 .WithTopicOn("crowd", [.. Enumerable.Repeat(1 + count, crowd)]),
             (image, topic) => image.WithTopicOn($"topic-{topic.Index}", topic.Item)), movesMax, movesPerNodeMax);
 
-    /// <summary>Carries out plans until there is none. One move ends between two plans, so that most plans meet moves under way.</summary>
+    /// <summary>Executes plans until none is left. One reassignment completes between two plans, so most plans see ongoing reassignments.</summary>
     private static ClusterImage Settle(ClusterImage image, int movesMax, int movesPerNodeMax)
     {
         var underWay = new Queue<Balancer.PlannedMove>();
-        // A move either leaves a draining node or makes two online nodes more equal, so there cannot be many for a partition.
+        // A reassignment either drains a node or evens out two online nodes, so each partition needs only a few.
         for (var rounds = 4 * image.PartitionCount + 10; ; rounds--)
         {
             Assert.True(rounds > 0, "does not come to rest");

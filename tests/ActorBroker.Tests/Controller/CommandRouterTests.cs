@@ -76,7 +76,7 @@ public sealed class CommandRouterTests
         Assert.Equal(ControllerError.NotAvailable, Assert.IsType<ControllerRefused>(Assert.Single(_delivered)).Error);
         _router.Answered(new CommandAnswered(open, 5, Gone(1)));
         _router.ImageMoved(9);
-        Assert.Equal([Gone(2)], _delivered.Skip(1));    // this one was done: its client hears so
+        Assert.Equal([Gone(2)], _delivered.Skip(1));    // this command succeeded, and its client gets the response
     }
 
     [Fact]

@@ -13,7 +13,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Tests.Controller;
 
-/// <summary>What nodes tell each other.</summary>
+/// <summary>Sample messages between nodes.</summary>
 internal static class ControllerSamples
 {
     public static readonly Guid Id = new(1, 2, 3, [4, 5, 6, 7, 8, 9, 10, 11]);

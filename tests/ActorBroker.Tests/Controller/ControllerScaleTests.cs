@@ -7,7 +7,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Tests.Controller;
 
-/// <summary>Allocated bytes stand for the work, because they do not depend on the machine.</summary>
+/// <summary>Allocated bytes measure the work, because they do not depend on the machine.</summary>
 public sealed class ControllerScaleTests
 {
     private const int Partitions = 12_000;

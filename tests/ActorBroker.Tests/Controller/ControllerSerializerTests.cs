@@ -44,7 +44,7 @@ public sealed class ControllerSerializerTests
         Assert.Empty(all.Where(type => !seen.Contains(type)).Select(type => type.Name));
     }
 
-    /// <summary>Whoever reaches the Akka port could send it.</summary>
+    /// <summary>Any client that reaches the Akka port could send it.</summary>
     [Theory]
     [InlineData("raft")]
     [InlineData("command")]
@@ -114,7 +114,7 @@ public sealed class ControllerSerializerTests
         Assert.InRange(refused, 5_000, 19_999);
     }
 
-    /// <summary>What was read can be used: nothing is null that must not be.</summary>
+    /// <summary>A parsed message is usable: no required member is null.</summary>
     [Theory]
     [InlineData("raft", """{"ClusterId":"00000000-0000-0000-0000-000000000000","Message":null}""")]
     [InlineData("raft", """{"ClusterId":"00000000-0000-0000-0000-000000000000"}""")]
@@ -177,7 +177,7 @@ public sealed class ControllerSerializerTests
         return [.. damaged];
     }
 
-    /// <summary>Puts something else in the place of a JSON value.</summary>
+    /// <summary>Replaces a JSON value with a different one.</summary>
     private static void Replace(List<byte> bytes, Random random)
     {
         var starts = Enumerable.Range(4, Math.Max(0, bytes.Count - 4)).Where(at => bytes[at - 1] is (byte)':' or (byte)',' or (byte)'[').ToArray();
@@ -195,6 +195,6 @@ public sealed class ControllerSerializerTests
         }
     }
 
-    /// <summary>As a record prints itself, with what is in its lists.</summary>
+    /// <summary>Text of a message, including the contents of its lists.</summary>
     private static string Describe(object message) => System.Text.Json.JsonSerializer.Serialize(message, message.GetType());
 }

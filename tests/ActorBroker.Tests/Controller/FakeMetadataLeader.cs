@@ -9,7 +9,7 @@ using Akka.Event;
 
 namespace ActorBroker.Tests.Controller;
 
-/// <summary>A leader whose metadata log does what the test says: proposals wait until they are committed or given up.</summary>
+/// <summary>A metadata leader whose log the test controls: proposals stay pending until they are committed or abandoned.</summary>
 internal sealed class FakeMetadataLeader : IMetadataLeader
 {
     public static readonly Guid ClusterId = new(1, 2, 3, new byte[8]);
@@ -51,7 +51,7 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
 
     public ClusterImage Committed => _committed.Image;
 
-    /// <summary>Nodes whose replica of the metadata does not answer.</summary>
+    /// <summary>Nodes whose metadata replica does not respond.</summary>
     public HashSet<NodeId> Silent { get; } = [];
 
     public bool IsHeard(NodeId node) => !Silent.Contains(node);
@@ -62,7 +62,7 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
 
     public TimeSpan Now { get; set; } = TimeSpan.FromHours(1);
 
-    /// <summary>To those who sent a command from this node.</summary>
+    /// <summary>Replies to commands sent from this node.</summary>
     public List<IReply> Replies { get; } = [];
 
     /// <summary>Events that wait for their commit.</summary>
@@ -84,8 +84,7 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
 
     public void Reply(in CommandSender sender, IReply reply) => Replies.Add(reply);
 
-    /// <summary>Commits what is proposed now, and what that leads to.</summary>
-    /// <returns>The events.</returns>
+    /// <summary>Commits the pending proposals and any that follow from them.</summary> <returns>The events.</returns>
     public IMetadataEvent[] Commit()
     {
         List<IMetadataEvent> all = [];
@@ -99,7 +98,7 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
         return [.. all];
     }
 
-    /// <summary>Another leader is elected, who has nothing of what is proposed.</summary>
+    /// <summary>Simulates a failover to a leader that has none of the pending proposals.</summary>
     public void Lose()
     {
         Tip = _committed;
@@ -109,7 +108,7 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
         }
     }
 
-    /// <summary>What another leader, or the test, has written.</summary>
+    /// <summary>Applies events as if another leader had written them.</summary>
     public void Have(params IMetadataEvent[] events)
     {
         Propose(events);

@@ -8,7 +8,7 @@ using FsCheck.Fluent;
 
 namespace ActorBroker.Tests.Controller;
 
-/// <summary>Images of clusters as tests need them, and properties that run on the same random input every time.</summary>
+/// <summary>Builds cluster images, and runs properties with a fixed seed.</summary>
 internal static class Images
 {
     private static readonly Config Same = Config.QuickThrowOnFailure.WithReplay(20_261_204, 4_711);   // the second must be odd

@@ -68,8 +68,8 @@ public sealed class LeaderReportsTests
     public void What_is_deleted_or_elsewhere_is_told_no_more()
     {
         Add(0, 2);
-        Add(2, 2);     // moved away
-        Add(9, 2);     // never was
+        Add(2, 2);    // reassigned
+        Add(9, 2);    // never existed
         _reports.Applied(_leadership.Committed);
         Assert.Equal([0], _reports.TakeAll()!.Topics.Single().Partitions);
 

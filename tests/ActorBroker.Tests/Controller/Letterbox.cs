@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Controller;
 
-/// <summary>A reference that keeps what it is told.</summary>
+/// <summary>An actor reference that records the messages it receives.</summary>
 internal sealed class Letterbox : MinimalActorRef
 {
     private readonly List<object> _messages = [];
@@ -13,7 +13,7 @@ internal sealed class Letterbox : MinimalActorRef
 
     public override IActorRefProvider Provider => throw new NotSupportedException("a letterbox is in no actor system");
 
-    /// <summary>What came since the last look.</summary>
+    /// <summary>The messages received since the last call.</summary>
     public object[] Take()
     {
         object[] taken = [.. _messages];
@@ -21,7 +21,7 @@ internal sealed class Letterbox : MinimalActorRef
         return taken;
     }
 
-    /// <summary>The one message that came since the last look.</summary>
+    /// <summary>The single message received since the last call.</summary>
     public T One<T>() => Assert.IsType<T>(Assert.Single(Take()));
 
     protected override void TellInternal(object message, IActorRef sender) => _messages.Add(message);

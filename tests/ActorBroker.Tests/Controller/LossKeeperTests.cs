@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Controller;
 
-/// <summary>Five nodes, of which some do not come back.</summary>
+/// <summary>Five nodes, some of which are lost permanently.</summary>
 public sealed class LossKeeperTests
 {
     private static readonly RequestId Id = new(1, 0);
@@ -35,11 +35,11 @@ public sealed class LossKeeperTests
         Assert.Equal([3, 4], LossPlan.Of(_leadership.Committed, node => node.Value == 5).Select(loss => loss.Remaining.Node).Distinct().Order());
     }
 
-    /// <summary>A replica that is on its way may have a vote, or not: it is enough that one of both leaves too few.</summary>
+    /// <summary>A replica that is being added may or may not be a voter. It is enough that either case leaves no majority.</summary>
     [Theory]
-    [InlineData("1,2", 2, 3, "2", "1 of 101")]       // the group has not taken node 3, and never will
+    [InlineData("1,2", 2, 3, "2", "1 of 101")]    // the group has not added node 3, and never will
     [InlineData("1,2", -1, 3, "2", "1 of 101")]
-    [InlineData("1,2", 2, 2, "5", "1 of 101")]       // node 2 has lost what it had
+    [InlineData("1,2", 2, 2, "5", "1 of 101")]    // node 2 has lost its data
     [InlineData("1,2,3", 3, 3, "5", null)]
     [InlineData("1,2,3", 3, 4, "3", null)]
     [InlineData("1,2,3", 3, 4, "2,3", "1 of 101")]
@@ -105,7 +105,7 @@ public sealed class LossKeeperTests
         var refusal = Remove(4, mayLoseData: false);
         Assert.Null(refusal);
 
-        // The first one was missed by nobody. Without this one, too, one replica of three is left.
+        // Removing the first node lost nothing. Removing this one too leaves one replica of three.
         refusal = Remove(3, mayLoseData: false)!;
         Assert.Equal(ControllerError.DataWouldBeLost, refusal.Error);
         Assert.Contains("1 partition continues from one surviving replica, which may lack the latest records (orders-0), 1 partition restarts empty (audit-0)", refusal.Message, StringComparison.Ordinal);
@@ -137,7 +137,7 @@ public sealed class LossKeeperTests
     public void A_partition_that_has_no_leader_although_its_nodes_are_there_says_what_to_do()
     {
         var topic = _leadership.HaveReplicated("orders", 1, 1, 2, 3);
-        _leadership.Have(new InSyncChanged([new LaggingReplicas(topic, 0, 1, [1, 2, 3])]));    // as node 1, which led it, says itself
+        _leadership.Have(new InSyncChanged([new LaggingReplicas(topic, 0, 1, [1, 2, 3])]));    // as reported by node 1, the former leader
         Assert.Equal(NodeId.None, _leadership.Committed.LeaderOf(_leadership.Partition("orders", 0)));
 
         _losses.Elect(new ElectRemaining(Id, [new("orders", 0)]), FakeMetadataLeader.Sender);
@@ -161,7 +161,7 @@ public sealed class LossKeeperTests
 
     private void Offline(params int[] nodes) => _leadership.Have([.. nodes.Select(node => new NodeStatusChanged(node, false, false, false))]);
 
-    /// <returns>Null: it was taken.</returns>
+    /// <returns>Null if the command was accepted.</returns>
     private ControllerRefused? Remove(int node, bool mayLoseData)
     {
         _losses.Remove(new RemoveNode(Id, new NodeId(node), mayLoseData), FakeMetadataLeader.Sender);

@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Controller;
 
-/// <summary>Four moves at a time in all, two for each node; balance after 30 s of quiet; a move that failed is tried again after 20 s.</summary>
+/// <summary>At most four concurrent reassignments, two per node. Balancing starts after 30 s without changes; a failed reassignment is retried after 20 s.</summary>
 public sealed class MoveKeeperTests
 {
     private readonly FakeMetadataLeader _leadership = new();
@@ -157,7 +157,7 @@ public sealed class MoveKeeperTests
         Assert.Equal(ControllerError.UnknownPartition, Move("payments", 0, 3)[0]!.Error);
         Assert.Equal(ControllerError.InvalidAssignment, Move("orders", 0, 9)[0]!.Error);
         Assert.Equal(ControllerError.NoMoveUnderWay, Move("orders", 0)[0]!.Error);
-        Assert.Null(Assert.Single(Move("orders", 0, 1)));    // where it is
+        Assert.Null(Assert.Single(Move("orders", 0, 1)));    // its current node
         Assert.Empty(_leadership.Proposed);
     }
 
@@ -222,7 +222,7 @@ public sealed class MoveKeeperTests
         Balance();
         Assert.NotEqual(1, Leaders()[0]);
 
-        // A node that leaves with nothing on it is forgotten until it registers again.
+        // A node that leaves without replicas is removed until it registers again.
         _leadership.Have(new NodeRemoved(1));
         Balance();
         Assert.NotEqual(1, Leaders()[0]);
@@ -260,7 +260,7 @@ public sealed class MoveKeeperTests
         Assert.NotEmpty(_leadership.Proposed);
         _leadership.Lose();
 
-        // A node that is gone may soon be back.
+        // An offline node may return soon.
         _leadership.Have(new NodeStatusChanged(3, false, false, false));
         _leadership.Now += TimeSpan.FromHours(1);
         Tick();
@@ -293,7 +293,7 @@ public sealed class MoveKeeperTests
         return [.. _leadership.OneReply<MovesPlanned>().Refusals];
     }
 
-    /// <summary>Lets an hour pass in which every move succeeds.</summary>
+    /// <summary>Advances an hour in which every reassignment succeeds.</summary>
     private void Balance()
     {
         for (var minute = 0; minute < 60; minute++)
@@ -315,7 +315,7 @@ public sealed class MoveKeeperTests
 
     private int[] Leaders() => [.. _leadership.Committed.Topics["orders"].Partitions.Select(partition => partition.Leader.Value)];
 
-    /// <summary>The group has the replica that was to come, which leads; or has not any more the one that was to leave.</summary>
+    /// <summary>Reports that the group has added the new replica, which leads, or has removed the old one.</summary>
     private void Ready(Guid topic, int partition)
     {
         var image = _leadership.Committed.Topic(topic)!.Partitions[partition];

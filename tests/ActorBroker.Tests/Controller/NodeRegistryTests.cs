@@ -33,7 +33,7 @@ public sealed class NodeRegistryTests
     [Fact]
     public void A_node_that_is_back_is_accepted_only_by_a_leader_that_can_still_commit()
     {
-        // What this leader believes to be committed may be long out of date; a record of its own that is committed proves the contrary.
+        // This leader's committed state may be stale. Committing a record of its own proves that it is current.
         _registry.Register(Registration(2) with { ClusterId = FakeMetadataLeader.ClusterId }, _client);
         Assert.Empty(_client.Take());
 
@@ -93,7 +93,7 @@ public sealed class NodeRegistryTests
     [Fact]
     public void A_forgotten_node_with_an_empty_folder_is_not_the_voter_that_it_was()
     {
-        // Node 3 left without being emptied of its vote; what it promised as a voter, it does not know any more.
+        // Node 3 left while it was still a voter, and has lost its votes.
         _voters = [new(1, 0), new(3, 4)];
         _leadership.Have(new NodeRemoved(3));
 

@@ -139,7 +139,7 @@ public sealed class PlacementTests(ITestOutputHelper output)
         AssertSpread(image, assigned.Select(nodes => nodes[0]), 1);
     }
 
-    /// <summary>A cluster of up to nine nodes in up to four racks, some of them away, with a topic; then how much is asked for.</summary>
+    /// <summary>A cluster of up to nine nodes in up to four racks, some of them offline, with a topic; then the requested size.</summary>
     private static int Online(ClusterImage image) => image.Nodes.Values.Count(node => node.Status == NodeStatus.Online);
 
     private static Gen<(ClusterImage Image, int Partitions, int Replicas)> Cases =>

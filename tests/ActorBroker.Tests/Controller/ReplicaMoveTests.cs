@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Controller;
 
-/// <summary>Five nodes. Four moves at a time in all, two for each node; a node that is away for 15 minutes is lost.</summary>
+/// <summary>Five nodes. At most four concurrent reassignments, two per node. A node that is offline for 15 minutes is lost.</summary>
 public sealed class ReplicaMoveTests
 {
     private readonly FakeMetadataLeader _leadership = new(nodes: 5);
@@ -35,7 +35,7 @@ public sealed class ReplicaMoveTests
             Finish();
         }
 
-        // The order of the last step is said at once, when the nodes are the right ones.
+        // The final order is set as soon as the replica set is right.
         var expected = way.Split(" > ").Select(Sorted).Distinct().ToArray();
         Assert.Equal(expected.Length, seen.Distinct().Count());
         Assert.Equal(expected[0], Sorted(seen[0]));
@@ -110,7 +110,7 @@ public sealed class ReplicaMoveTests
         Assert.Equal(2, _leadership.Committed.Partitions().Count(partition => partition.Move is { From.Value: 2, To.Value: 4 or 5 }));
         for (var step = 0; step < 4; step++)
         {
-            Finish();    // two at a time: the new ones come, then the old ones leave
+            Finish();    // two at a time: the new replicas join, then the old ones leave
         }
 
         Assert.Equal(0, Held(2));
@@ -209,7 +209,7 @@ public sealed class ReplicaMoveTests
         Assert.Single(_leadership.Partition("orders", 0).Replicas);
     }
 
-    /// <summary>With two replicas, either node is needed.</summary>
+    /// <summary>With two replicas, both nodes are needed.</summary>
     [Fact]
     public void The_brokers_own_topics_do_not_stop_growing_at_two_replicas_when_a_node_is_started_again()
     {
@@ -328,7 +328,7 @@ public sealed class ReplicaMoveTests
         return Assert.Single(_leadership.OneReply<MovesPlanned>().Refusals);
     }
 
-    /// <summary>Starts what can be started, and lets it succeed: a leader that has to go is followed by the first of the others.</summary>
+    /// <summary>Starts and completes every possible reassignment. A leader that is removed is succeeded by the first remaining replica.</summary>
     private void Finish()
     {
         Tick();

@@ -6,7 +6,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Tests.Controller;
 
-/// <summary>Three nodes; two partitions where nothing is said, at most 100 a topic and 150 in all.</summary>
+/// <summary>Three nodes; two partitions by default, at most 100 per topic and 150 in total.</summary>
 public sealed class TopicCommandsTests
 {
     private static readonly RequestId Id = new(1, 0);
@@ -170,8 +170,8 @@ public sealed class TopicCommandsTests
 
     [Theory]
     [InlineData(null, 3, 3)]
-    [InlineData(null, 2, 3)]    // the third is away, as when it is restarted
-    [InlineData(null, 1, 1)]    // most replicas would be away
+    [InlineData(null, 2, 3)]    // the third is offline, as during a restart
+    [InlineData(null, 1, 1)]    // most replicas would be offline
     [InlineData(2, 3, 2)]
     public void Where_nothing_is_said_a_topic_has_the_clusters_replication_factor(int? configured, int online, int expected)
     {

@@ -5,7 +5,7 @@ using ActorBroker.Tests.Controller.Replication;
 
 namespace ActorBroker.Tests.Controller;
 
-/// <summary>The keeper decides on what the image says; the group that it changes is a simulated one of seven nodes.</summary>
+/// <summary>The manager decides from the image, and changes a simulated Raft group of seven nodes.</summary>
 public sealed class VoterKeeperTests
 {
     private readonly FakeMetadataLeader _leadership = new(nodes: 7);
@@ -148,7 +148,7 @@ public sealed class VoterKeeperTests
         }
     }
 
-    /// <summary>Makes the next change, if there is one, and lets it become known everywhere.</summary>
+    /// <summary>Applies the next change, if any, and replicates it to all nodes.</summary>
     private bool Advance()
     {
         var next = _voters.Next(Leader.Log.Replica);

@@ -1,7 +1,6 @@
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>Tells code, comments and literals of C# apart, well enough for the house rules. What an interpolated string computes
-/// counts as literal.</summary>
+/// <summary>Separates C# code, comments and literals, well enough for the convention tests. Interpolation holes count as literals.</summary>
 internal static class CSharpText
 {
     private enum Part { Code, Comment, Literal }

@@ -7,7 +7,7 @@ public static partial class CodeSizes
 {
     public const int MemberLinesMax = 70;
 
-    /// <summary>Types in several parts of which no generator writes one: they are longer than any of their files.</summary>
+    /// <summary>Partial types without a generated part. They hide their size across files.</summary>
     public static IEnumerable<Finding> PartsByHand(SourceFile file) => file.IsGenerated || GeneratorMark().IsMatch(file.Code) ? []
         : PartialType().Matches(file.Code).Select(type => new Finding(
             file.Path, file.LineAt(type.Index), $"`{type.Value}` without a generator: give the second concept a type of its own."));

@@ -2,7 +2,7 @@ using ActorBroker.Messages.Configuration;
 
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>Every configuration file that is shipped can be started with.</summary>
+/// <summary>Every shipped configuration file must load.</summary>
 public sealed class ConfigFilesTests
 {
     public static TheoryData<string> All => [.. Repository.Files("config").Append("broker.hocon").Where(path => path.EndsWith(".hocon", StringComparison.Ordinal))];
@@ -16,7 +16,7 @@ public sealed class ConfigFilesTests
         Assert.False(string.IsNullOrEmpty(settings.DataDir));
     }
 
-    /// <summary>The README first starts one node, then three: the first of them is the same node.</summary>
+    /// <summary>The README starts one node, then three. The first of the three is the same node.</summary>
     [Fact]
     public void The_first_of_three_nodes_goes_on_with_what_the_only_one_had()
     {

@@ -1,6 +1,6 @@
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>Each house rule, held against code that breaks it and against code that only looks like it.</summary>
+/// <summary>Runs each convention against code that violates it and against code that only appears to.</summary>
 public sealed class HouseRulesCanFailTests
 {
     [Theory]

@@ -1,6 +1,6 @@
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>The house rules, held against every file of the repository.</summary>
+/// <summary>Checks every file of the repository against the conventions.</summary>
 public sealed class HouseRulesTests
 {
     private static readonly string[] TopLevelNames =

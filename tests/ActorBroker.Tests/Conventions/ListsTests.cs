@@ -4,7 +4,7 @@ using Akka.Configuration.Hocon;
 
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>Lists that are kept by hand have all that belongs in them, and nothing that is dead.</summary>
+/// <summary>Hand-maintained lists are complete and have no dead entries.</summary>
 public sealed class ListsTests
 {
     [Fact]

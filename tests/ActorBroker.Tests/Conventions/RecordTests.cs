@@ -2,10 +2,10 @@ using System.Reflection;
 
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>A record writes all its public properties, as in a line of the log.</summary>
+/// <summary>A record's <c>ToString</c> prints all its public properties, for example in a log line.</summary>
 public sealed class RecordTests
 {
-    /// <summary>One that makes another of its kind each time would be written for ever: the stack overflows, and the node is gone.</summary>
+    /// <summary>A property that returns a new record of the same type recurses forever, and the stack overflow kills the node.</summary>
     [Fact]
     public void No_record_writes_itself()
     {

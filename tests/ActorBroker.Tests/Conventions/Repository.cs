@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>The files of the repository as they lie on disk. Needs no version control: what .gitignore names is left out.</summary>
+/// <summary>The repository's files on disk, without those in .gitignore. Does not need git.</summary>
 public static class Repository
 {
     private const string Solution = "ActorBroker.sln";
@@ -40,7 +40,7 @@ public static class Repository
         }
     }
 
-    /// <summary>Every file that is meant to be read by people, at the top and below src, tests, config and docs.</summary>
+    /// <summary>Every human-readable file in the root and below src, tests, config and docs.</summary>
     public static IEnumerable<SourceFile> Texts => TopLevel.Where(name => File.Exists(Path.Combine(Root, name)))
         .Concat(Files("src")).Concat(Files("tests")).Concat(Files("config")).Concat(Files("docs"))
         .Where(path => TextEndings.Contains(Path.GetExtension(path)) || Path.GetFileName(path) is ".editorconfig" or ".gitignore")

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>Names of our own topics and headers are spelled in one place: rights, replays and the console go by them.</summary>
+/// <summary>Names of internal topics and headers are defined once: ACLs, replays and the console depend on them.</summary>
 public static class StoredNames
 {
     private static readonly (string Pattern, string[] Homes)[] Names =
@@ -11,7 +11,7 @@ public static class StoredNames
         (@"""(deliver-(at|after|cancel)|(retry|dead-letter)\.[a-z-]*)""|[""}]\.(retry|dead-letters)""", ["src/ActorBroker.Messages/Delivery/"]),
     ];
 
-    /// <remarks>Samples show what applications write, which have only the names.</remarks>
+    /// <remarks>Samples are exempt: they show applications, which have only the literal names.</remarks>
     public static IEnumerable<Finding> SpelledAgain(SourceFile file) =>
         from name in Names
         where !file.IsIn("src/Samples/") && !name.Homes.Any(file.IsIn)

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>Rules for what people read: comments, links, paths.</summary>
+/// <summary>Rules for comments, links and paths.</summary>
 public static partial class Writing
 {
     public static IEnumerable<Finding> Notes(SourceFile file) => FindIn(file, file.Comments, NoteWord(),
@@ -29,7 +29,7 @@ public static partial class Writing
         var (last, comparer) = ("", StringComparer.OrdinalIgnoreCase);
         foreach (Match match in Import().Matches(file.Code))
         {
-            // A dot comes before all else: a namespace stands before those in it.
+            // A dot sorts first, so a namespace precedes its children.
             var name = match.Groups["name"].Value;
             var rank = (name == "System" || name.StartsWith("System.", StringComparison.Ordinal) ? "0 " : "1 ") + name.Replace('.', '\t');
             if (comparer.Compare(last, rank) > 0) yield return new Finding(file.Path, file.LineAt(match.Index), $"`{match.Value}` stands too low: `dotnet format` sorts imports.");
@@ -65,7 +65,7 @@ public static partial class Writing
     [GeneratedRegex(@"\b(TODO|FIXME|HACK|XXX)\b")]
     private static partial Regex NoteWord();
 
-    // Written so that this file does not contain such a path itself. That of `app` is in every image that the node's is made of.
+    // Written so that this file contains no such path itself. The path of `app` exists in every base image of the node.
     [GeneratedRegex(@"(?<![\w.$}*])(/(tmp|root|work|home/(?!app\b)\w+|Users/\w+)/[\w.-]*|[A-Z]:\\{1,2}(Users|temp)\b)", RegexOptions.IgnoreCase)]
     private static partial Regex MachinePath();
 

@@ -50,7 +50,7 @@ internal sealed class CoordinatorRig : IDisposable
 
     public void Tell(object command, IActorRef? client = null) => _coordinator.Tell(command, client ?? _parent);
 
-    /// <summary>Moves the coordinator's time of day, while no time passes.</summary>
+    /// <summary>Steps the coordinator's wall clock without advancing elapsed time.</summary>
     public void StepClock(TimeSpan by) => _clock.Step += by;
 
     /// <summary>Sends a command, lets the log serve everything, and returns the last reply of this type.</summary>

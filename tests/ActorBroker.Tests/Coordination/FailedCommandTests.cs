@@ -9,10 +9,10 @@ using Akka.TestKit;
 
 namespace ActorBroker.Tests.Coordination;
 
-/// <summary>What a coordinator fails at is refused for good, or its client would ask again for ever; and nobody else waits for an answer that never comes.</summary>
+/// <summary>A command that makes a coordinator throw gets a fatal error, or its client would retry forever. Other pending commands still get a response.</summary>
 public sealed class FailedCommandTests : SessionKit
 {
-    /// <summary>No record has room for it.</summary>
+    /// <summary>Too long for any record.</summary>
     private static readonly string TooLong = new('z', 40_000);
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class FailedCommandTests : SessionKit
     private static CommitOffsets Commit(long call, string group) => new(
         new RequestId(call, 0), group, -1, "", null, [(new TopicPartition("t", 0), new CommittedOffset(Offset.Zero, LeaderEpoch.None, "", 0))]);
 
-    /// <summary>An empty log is read.</summary>
+    /// <summary>Loads an empty log.</summary>
     private static void Load(TestProbe log)
     {
         log.ExpectMsg<FindOffset>();

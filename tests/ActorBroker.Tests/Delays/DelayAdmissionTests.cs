@@ -10,7 +10,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Delays;
 
-/// <summary>What only a cluster, or one with rights, refuses.</summary>
+/// <summary>Rejections that need a cluster, or ACLs.</summary>
 public sealed class DelayAdmissionTests
 {
     private static readonly TopicSettings Defaults = BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions())).TopicDefaults;

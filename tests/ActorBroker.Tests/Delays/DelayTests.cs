@@ -10,7 +10,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Delays;
 
-/// <summary>Records that become visible when their time has come.</summary>
+/// <summary>Records that become visible when their delay ends.</summary>
 [Collection(nameof(DeliveryNode))]
 public sealed class DelayTests(DeliveryNode at)
 {

@@ -7,10 +7,10 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Delays;
 
-/// <summary>A node whose time of day stands until a test moves it, with a connection to it; words for what the tests say.</summary>
+/// <summary>A node whose wall clock only the test advances, with a connection and helper methods.</summary>
 public sealed class DeliveryNode : IAsyncLifetime, IAsyncDisposable
 {
-    /// <summary>No other node of the process has it.</summary>
+    /// <summary>Unique among the nodes of the process.</summary>
     public const int Id = 81;
 
     private readonly WallClock _clock = new();
@@ -75,7 +75,7 @@ public sealed class DeliveryNode : IAsyncLifetime, IAsyncDisposable
         return answer.BaseOffset;
     }
 
-    /// <summary>All that can be read when everything is released that is due now: a probe that is due now comes after all that.</summary>
+    /// <summary>All readable records once everything due is released. A probe record that is due now marks the end.</summary>
     internal async Task<DoorRecord[]> DueAsync(string topic)
     {
         var probe = $"probe-{++_probes}";

@@ -6,7 +6,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Tests.Delays;
 
-/// <summary>When a record is due that came while the leader's clock was an hour ahead.</summary>
+/// <summary>Due times of records appended while the leader's clock was an hour ahead.</summary>
 public sealed class DeliveryRulesTests
 {
     private const long WishedMs = 1_900_000_000_000;

@@ -6,7 +6,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Tests.Delays;
 
-/// <summary>Records that are handed back to a group's retry topic.</summary>
+/// <summary>Records that consumers send to a group's retry topic.</summary>
 [Collection(nameof(DeliveryNode))]
 public sealed class RetryTests(DeliveryNode at)
 {

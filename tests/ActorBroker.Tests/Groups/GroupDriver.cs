@@ -8,7 +8,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Groups;
 
-/// <summary>Drives a <see cref="Group"/> without actors: commands in, the replies of each number out, a clock that moves when told.</summary>
+/// <summary>Drives a <see cref="Group"/> without actors: takes commands, collects replies by request number, and has a manual clock.</summary>
 internal sealed class GroupDriver
 {
     public static readonly GroupSettings Settings = new(
@@ -31,7 +31,7 @@ internal sealed class GroupDriver
 
     public long Now { get; private set; } = 1_000_000;
 
-    /// <summary>Joins; the number under which the reply comes.</summary>
+    /// <summary>Joins, and returns the request number of the reply.</summary>
     public long Join(string memberId = "", string? instance = null, bool mustKnowId = false, string type = "consumer", int sessionSeconds = 10, int rebalanceSeconds = 60, string metadata = "", bool canSkip = false, params string[] protocols) =>
         Join(Encoding.UTF8.GetBytes(metadata), memberId, instance, mustKnowId, type, sessionSeconds, rebalanceSeconds, canSkip, protocols);
 
@@ -106,7 +106,7 @@ internal sealed class GroupDriver
 
     public SyncedGroup Synced(long call) => Assert.IsType<SyncedGroup>(_replies[call]);
 
-    /// <summary>A stable group of so many members that all know each other; the first leads.</summary>
+    /// <summary>A stable group with the given number of members; the first is the leader.</summary>
     public JoinedGroup[] Stable(int members = 1)
     {
         var first = Joined(Join());

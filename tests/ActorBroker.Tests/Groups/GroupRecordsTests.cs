@@ -6,7 +6,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Groups;
 
-/// <summary>What is in <c>__consumer_offsets</c>: ours, what earlier versions stored, and Kafka's.</summary>
+/// <summary>Records of <c>__consumer_offsets</c> in the current format, earlier formats and Kafka's.</summary>
 public sealed class GroupRecordsTests
 {
     private static readonly TopicPartition Partition = new("t", 3);

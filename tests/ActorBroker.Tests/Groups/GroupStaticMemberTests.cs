@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Tests.Groups;
 
-/// <summary>Members with an instance id (KIP-345), which are away for a while and come back.</summary>
+/// <summary>Members with an instance id (KIP-345) that disconnect and return.</summary>
 public sealed class GroupStaticMemberTests
 {
     private readonly GroupDriver _group = new();
@@ -260,7 +260,7 @@ public sealed class GroupStaticMemberTests
         return member;
     }
 
-    /// <summary>What a member that comes back is told, once that is stored.</summary>
+    /// <summary>The join response of a returning member, once its return is stored.</summary>
     private JoinedGroup Back(long join)
     {
         _group.Stored();

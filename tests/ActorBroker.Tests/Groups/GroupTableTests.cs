@@ -8,7 +8,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Groups;
 
-/// <summary>What is kept, and what expires: positions after 100 days here.</summary>
+/// <summary>Offset and group expiry, with an offset retention of 100 days.</summary>
 public sealed class GroupTableTests
 {
     private const long Day = 24 * 60 * 60 * 1000;

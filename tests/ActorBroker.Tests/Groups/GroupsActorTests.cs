@@ -12,7 +12,7 @@ using JoinGroup = ActorBroker.Groups.JoinGroup;
 
 namespace ActorBroker.Tests.Groups;
 
-/// <summary>Which node coordinates a group, and what becomes of a coordinator whose partition goes.</summary>
+/// <summary>Which node coordinates a group, and what happens to a coordinator that loses its partition.</summary>
 public sealed class GroupsActorTests : SessionKit
 {
     private const string Offsets = "__consumer_offsets";
@@ -154,7 +154,7 @@ public sealed class GroupsActorTests : SessionKit
         Unroute(Offsets);
         Clock.Advance(TimeSpan.FromMilliseconds(300));
 
-        var answers = Client.ReceiveN(2).ToArray();    // of two actors: either may be the first
+        var answers = Client.ReceiveN(2).ToArray();    // from two actors, in either order
         Assert.Contains(new GroupRefused(new RequestId(1, 0), GroupError.NotCoordinator), answers);
         Assert.Empty(Assert.Single(answers.OfType<GroupsListed>()).Groups);
     }
@@ -322,7 +322,7 @@ public sealed class GroupsActorTests : SessionKit
     private static JoinGroup Join(string group) => new(
         new RequestId(1, 0), group, "", null, "c", "h", "consumer", [new GroupProtocol("range", [1])], TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(30), false);
 
-    /// <summary>An empty log is read.</summary>
+    /// <summary>Loads an empty log.</summary>
     private static void Load(TestProbe log, int epoch = 1)
     {
         Assert.Equal(epoch, log.ExpectMsg<FindOffset>().CurrentEpoch.Value);
@@ -349,7 +349,7 @@ public sealed class GroupsActorTests : SessionKit
         return table;
     }
 
-    /// <summary>The next part of the log is read: one record.</summary>
+    /// <summary>Serves the next read of the log with one record.</summary>
     private static void Read(TestProbe log, Offset from, Offset end, (byte[] Key, byte[]? Value) record)
     {
         Assert.Equal(from, log.ExpectMsg<Fetch>().From);

@@ -236,7 +236,7 @@ public sealed class GroupsOverKafkaTests
         Assert.Equal([(0, 1L)], await client.FetchOffsetsAsync("g", 7, null));
     }
 
-    /// <summary>A copied one would say that the records before the position are lost: topics of Kafka begin in epoch 0, ours never do.</summary>
+    /// <summary>A copied epoch would imply that the records before the offset are lost: Kafka's topics start in epoch 0, ours never do.</summary>
     [Fact]
     public async Task A_commit_without_membership_keeps_the_current_leader_epoch_and_drops_a_foreign_one()
     {
@@ -307,7 +307,7 @@ public sealed class GroupsOverKafkaTests
             }
         }
 
-        // The coordinator starts with the first question about a group: what happens before it happens while there is none.
+        // The coordinator starts with the first group request, so everything before that happens without one.
         await using var again = await BrokerNode.StartAsync(options);
         await using var back = await KafkaClient.ConnectAsync(again);
         if (isCoordinatorAway)

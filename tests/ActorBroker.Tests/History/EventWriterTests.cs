@@ -8,7 +8,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Tests.History;
 
-/// <summary>The test is the door, and moves the time.</summary>
+/// <summary>The test acts as the gateway and advances the clock.</summary>
 public sealed class EventWriterTests : TestKit
 {
     private readonly EventTrail _trail;
@@ -36,7 +36,7 @@ public sealed class EventWriterTests : TestKit
         Pass(TimeSpan.FromSeconds(3));
         Assert.Same(first, ExpectMsg<Produce>());
         _writer.Tell(new Produced(first.Topic, 0, 0, first.Correlation));
-        _writer.Tell(new Produced(first.Topic, 0, 1, first.Correlation));    // of the one that seemed lost: no answer to the next
+        _writer.Tell(new Produced(first.Topic, 0, 1, first.Correlation));    // a late response to the earlier event does not acknowledge the next
 
         Assert.Equal("shipping", Read(ExpectMsg<Produce>()).Group);
         Pass(TimeSpan.FromSeconds(3));
@@ -121,7 +121,7 @@ public sealed class EventWriterTests : TestKit
 
     private void Pass(TimeSpan time) => ((TestScheduler)Sys.Scheduler).Advance(time);
 
-    /// <summary>The writer works on the test's thread: what it has not sent now, it has not.</summary>
+    /// <summary>The writer runs on the test's thread, so all its sends have already happened.</summary>
     private List<CausalEvent> WriteAll()
     {
         List<CausalEvent> written = [];

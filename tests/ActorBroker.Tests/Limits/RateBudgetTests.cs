@@ -21,7 +21,7 @@ public sealed class RateBudgetTests
         Assert.True(budget.IsWhole(Start + TimeSpan.FromSeconds(3.5)));
     }
 
-    /// <summary>Whoever waits until there is no debt, however much is spent at a time.</summary>
+    /// <summary>For a client that waits until its debt is paid, however much it spends at a time.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(30)]

@@ -4,7 +4,7 @@ using Akka.TestKit.Xunit2;
 
 namespace ActorBroker.Tests.Limits;
 
-/// <summary>What all clients share: it is never exceeded but where it says so, and nobody waits for ever.</summary>
+/// <summary>A limit shared by all clients: it is exceeded only where documented, and no client starves.</summary>
 public sealed class SharedLimitTests : TestKit
 {
     [Fact]
@@ -44,7 +44,7 @@ public sealed class SharedLimitTests : TestKit
         limit.Give(5);
         first.ExpectMsg<RoomFree>();
         ExpectNothing(second);
-        Assert.False(limit.TryTake(1, new LimitTurn(limit, CreateTestProbe())));    // who comes later does not overtake
+        Assert.False(limit.TryTake(1, new LimitTurn(limit, CreateTestProbe())));    // a later client does not overtake
         Assert.False(limit.TryTake(1, secondTurn));
         Assert.True(limit.TryTake(10, firstTurn));
         firstTurn.End();
@@ -81,7 +81,7 @@ public sealed class SharedLimitTests : TestKit
         var limit = new SharedLimit(100, room: 1, mayExceed: true);
         var (first, second) = (CreateTestProbe(), CreateTestProbe());
         var (firstTurn, secondTurn) = (new LimitTurn(limit, first), new LimitTurn(limit, second));
-        limit.Take(100);    // by the two: neither can go on before the other has finished
+        limit.Take(100);    // by both: neither can continue until the other finishes
         firstTurn.Queue();
         secondTurn.Queue();
 

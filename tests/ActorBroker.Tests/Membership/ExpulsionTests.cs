@@ -4,7 +4,7 @@ using Akka.Cluster;
 
 namespace ActorBroker.Tests.Membership;
 
-/// <summary>Members are written as letters, the oldest first: <c>S</c> this node, <c>h</c> heard, <c>x</c> lost; <c>j</c> and <c>y</c> are heard and lost while they join.</summary>
+/// <summary>Members are written as letters, oldest first: <c>S</c> this node, <c>h</c> reachable, <c>x</c> unreachable; <c>j</c> and <c>y</c> are reachable and unreachable joining members.</summary>
 public class ExpulsionTests
 {
     private const int Patience = 15;
@@ -43,7 +43,7 @@ public class ExpulsionTests
     [Fact]
     public void Times_in_the_minority_do_not_add_up() => Assert.Equal((11 + Patience, "0"), First(("Sxx", 10), ("Shh", 1), ("Sxx", 60)));
 
-    /// <returns>After how many seconds somebody is expelled, and the places of those.</returns>
+    /// <returns>The seconds until the first members are downed, and their indexes.</returns>
     private static (int Seconds, string Places) First(params (string Members, int Seconds)[] times)
     {
         var expulsion = new Expulsion(At(times[0].Members.IndexOf('S', StringComparison.Ordinal)), TimeSpan.FromSeconds(Patience));

@@ -98,7 +98,7 @@ public sealed class NodeAdmissionTests
     [Fact]
     public void A_member_that_nobody_accepts_says_so_twice_a_minute()
     {
-        Assert.Empty(RemindersWithin(seconds: 100));    // who waits for seeds says that
+        Assert.Empty(RemindersWithin(seconds: 100));    // a node that waits for seeds logs that instead
         Join(2, joined: 1);
         Assert.Equal([30, 60, 90], RemindersWithin(seconds: 100));
         _admission.Accepted(AddressOf(1), 17);

@@ -11,7 +11,7 @@ using ActorBroker.Tests.Cluster;
 
 namespace ActorBroker.Tests.Controller.Replication;
 
-/// <summary>A node of a <see cref="MetadataWorld"/>: does for its metadata log what the controller does, in virtual time.</summary>
+/// <summary>A node of a <see cref="MetadataWorld"/>. Drives its metadata log as the controller does, in virtual time.</summary>
 internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membership founders) : IMetadataLogHost
 {
     private const int RecordsPerSnapshot = 20;
@@ -31,7 +31,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
 
     public MetadataLog Log => _log!;
 
-    /// <summary>Proposals that were not answered yet.</summary>
+    /// <summary>Proposals that have no response yet.</summary>
     public int Unanswered { get; private set; }
 
     public void Start()
@@ -79,7 +79,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
         world.Time.After(world.Random.Next(1, 4000), Start);
     }
 
-    /// <summary>Does something in this life; a disk that refuses ends it.</summary>
+    /// <summary>Runs an action in the current process; a disk error crashes the node.</summary>
     public void Live(Action act)
     {
         try
@@ -119,7 +119,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
         });
     }
 
-    /// <summary>Asks for a change; the leader may say that it is too early.</summary>
+    /// <summary>Requests a membership change; the leader may reject it as too early.</summary>
     public void Change(MembershipChange change) => Live(() => Log.Do(replica =>
         Assert.True(replica.Change(change) is ChangeOutcome.Accepted or ChangeOutcome.EpochNotCommitted or ChangeOutcome.ChangePending or ChangeOutcome.NotCaughtUp)));
 
@@ -180,7 +180,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
             }
             catch (LogIOException)
             {
-                isWritten = false;    // as the snapshot writer says it
+                isWritten = false;    // as the snapshot writer reports it
             }
 
             After(world.Random.Next(0, 30), () =>
@@ -253,7 +253,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
         Log.Do(replica => replica.Tick());
         if (life != _life)
         {
-            return;    // that was its end
+            return;    // the node has crashed
         }
 
         _fetcher!.OnTick();
@@ -279,7 +279,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
         world.Send(leader.Node, Id.Node, asker => asker._fetcher!.OnPart(part));
     });
 
-    /// <summary>When nothing is under way any more, what was proposed is what is committed.</summary>
+    /// <summary>With nothing in flight, the proposed state equals the committed state.</summary>
     private void CheckTip()
     {
         if (!IsAlive || !Log.IsLeading || Unanswered > 0 || Log.Replica.IsBusy || Log.State.Image.Version != Log.Replica.End)

@@ -6,12 +6,12 @@ namespace ActorBroker.Tests.Controller.Replication;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class MetadataSimulationTests(ITestOutputHelper output)
 {
-    /// <summary>More seeds, or one: set these in the environment.</summary>
+    /// <summary>Set these environment variables to run more seeds, or a single one.</summary>
     private static readonly int FirstSeed = Setting("METADATA_SIMULATION_SEED", 1);
     private static readonly int Seeds = Setting("METADATA_SIMULATION_SEEDS", 200);
     private static readonly int TroubleMs = Setting("METADATA_SIMULATION_MS", 20_000);
 
-    /// <summary>What must have happened, or the simulation proves little.</summary>
+    /// <summary>Events that must occur for the simulation to be meaningful.</summary>
     private static readonly string[] Occasions = ["crash", "disk failure", "snapshot", "fetch", "from snapshot", "leader", "committed", "refused"];
 
     [Fact]

@@ -52,7 +52,7 @@ public sealed class MetadataStoreTests
         {
             using var reopened = Open(disk);
             Assert.Equal(20, reopened.End);
-            // The log begins where the snapshot ends: that is where others are told to begin.
+            // The log starts where the snapshot ends, which is where followers are directed to start.
             Assert.Equal(reopened.Snapshot?.EndOffset ?? 0, reopened.Start);
             Assert.Equal(Enumerable.Range((int)reopened.Start, 20 - (int)reopened.Start), TopicsIn(reopened, reopened.Start));
             Assert.Equal([new EpochStart(1, 0)], reopened.Epochs().ToArray());
@@ -100,7 +100,7 @@ public sealed class MetadataStoreTests
         Assert.Equal([10], TopicsIn(reopened, 10));
     }
 
-    /// <param name="oldEnd">Where the log ends that is given up: before the snapshot's end, there, or behind it.</param>
+    /// <param name="oldEnd">The end of the discarded log: before, at or after the snapshot's end.</param>
     [Theory]
     [InlineData(5)]
     [InlineData(30)]
@@ -113,7 +113,7 @@ public sealed class MetadataStoreTests
             {
                 var store = Open(disk);
                 Append(store, 0, 4, epoch: 1);
-                Append(store, 4, oldEnd - 4, epoch: 2);    // what the others have is of epoch 3 from there on
+                Append(store, 4, oldEnd - 4, epoch: 2);    // from there on, the other replicas have epoch 3
                 store.Log.Flush();
                 return store;
             },
@@ -212,7 +212,7 @@ public sealed class MetadataStoreTests
 
     private MetadataStore Open(MemoryDisk disk) => MetadataStore.Open(Storage(disk));
 
-    /// <summary>Runs the change on a disk that takes one more step each time, until it takes them all; crashes then in every way.</summary>
+    /// <summary>Crashes the change after each disk operation in turn, in every crash mode, until it completes.</summary>
     private static void CrashAtEveryStep(Func<MemoryDisk, MetadataStore> prepare, Action<MetadataStore> change, Action<MemoryDisk, bool> check)
     {
         foreach (var kind in Enum.GetValues<CrashKind>())

@@ -4,8 +4,7 @@ using ActorBroker.Tests.Cluster;
 
 namespace ActorBroker.Tests.Controller.Replication;
 
-/// <summary>A few nodes with metadata logs, and what surrounds them: a network that loses, delays, doubles and is cut, disks that crash,
-/// clients that propose. Everything follows from the seed.</summary>
+/// <summary>Deterministic simulation of a few metadata nodes: a network that drops, delays, duplicates and partitions, disks that crash, and clients that propose.</summary>
 internal sealed class MetadataWorld
 {
     private readonly HashSet<(int From, int To)> _cut = [];
@@ -13,7 +12,7 @@ internal sealed class MetadataWorld
     private readonly Dictionary<string, int> _counts = [];
     private int _proposals;
 
-    /// <summary>Three to five nodes; two of them or more have a vote.</summary>
+    /// <summary>Three to five nodes, at least two of them voters.</summary>
     public MetadataWorld(int seed)
         : this(new Random(seed))
     {
@@ -22,7 +21,7 @@ internal sealed class MetadataWorld
         Nodes = Create(count, new Raft.Membership(Ids(1, voters), Ids(voters + 1, count - voters)));
     }
 
-    /// <summary>So many nodes, of which the first has founded the group; the others are not in it yet.</summary>
+    /// <summary>The given number of nodes. The first has bootstrapped the group; the others have not joined yet.</summary>
     public MetadataWorld(int seed, int nodes)
         : this(new Random(seed)) => Nodes = Create(nodes, new Raft.Membership(Ids(1, 1)));
 
@@ -34,10 +33,10 @@ internal sealed class MetadataWorld
 
     public IReadOnlyList<MetadataNode> Nodes { get; }
 
-    /// <summary>Things fail.</summary>
+    /// <summary>Whether faults are injected.</summary>
     public bool IsWild { get; private set; }
 
-    /// <summary>Topics whose creation was answered with true.</summary>
+    /// <summary>Topics whose creation was acknowledged.</summary>
     public List<(Guid Id, string Name)> Committed { get; } = [];
 
     public IReadOnlyDictionary<string, int> Counts => _counts;
@@ -52,7 +51,7 @@ internal sealed class MetadataWorld
 
     public bool Chance(double share) => Random.NextDouble() < share;
 
-    /// <summary>Trouble for a while, then peace; checks that nothing was lost.</summary>
+    /// <summary>Injects faults for a while, then heals; checks that nothing was lost.</summary>
     public void Run(int troubleMs)
     {
         IsWild = true;
@@ -99,7 +98,7 @@ internal sealed class MetadataWorld
         }
     }
 
-    /// <summary>Whoever has the same records has the same state.</summary>
+    /// <summary>Nodes with the same records must have the same state.</summary>
     public void CheckState(MetadataNode node, MetadataState state)
     {
         var text = MetadataText.Of(state);
@@ -120,7 +119,7 @@ internal sealed class MetadataWorld
         }
     }
 
-    /// <summary>A topic that stays, and things that come and go.</summary>
+    /// <summary>Proposes a permanent topic and some transient changes.</summary>
     public void Propose(MetadataNode node)
     {
         var number = ++_proposals;
@@ -148,7 +147,7 @@ internal sealed class MetadataWorld
                 Committed.Add((id, name));
                 if (IsWild && Chance(0.2))
                 {
-                    Propose(node);    // whoever hears of a commit may propose at once
+                    Propose(node);    // a commit callback may propose immediately
                 }
             }
         });
@@ -213,7 +212,7 @@ internal sealed class MetadataWorld
         Time.After(Random.Next(100, 1500), MakeTrouble);
     }
 
-    /// <summary>Healed, all become the same, and stay so.</summary>
+    /// <summary>After healing, all nodes converge and stay identical.</summary>
     private void Converge()
     {
         const int PatienceMs = 60_000;
@@ -229,7 +228,7 @@ internal sealed class MetadataWorld
 
             if (last == _proposals && Leader is { } leader)
             {
-                leader.Live(() => Propose(leader));    // who has records that nobody else has drops them only for others
+                leader.Live(() => Propose(leader));    // a node truncates uncommitted records only when new ones replace them
             }
 
             Time.RunUntil(Time.Now + 500);

@@ -1,6 +1,6 @@
 namespace ActorBroker.Tests.Controller.Replication;
 
-/// <summary>Virtual time: what is to happen, in order.</summary>
+/// <summary>Virtual time: a queue of scheduled actions.</summary>
 internal sealed class SimulatedTime : TimeProvider
 {
     private readonly PriorityQueue<Action, (long Time, long Order)> _events = new();

@@ -25,10 +25,10 @@ public sealed class SnapshotFetcherTests
         _fetcher.Begin(Cluster, new ReplicaId(1), 9);
 
         Assert.Equal((null, -1), OnPart(Part(bytes, 0)));
-        Assert.Equal((null, -1), OnPart(Part(bytes, 0)));                       // doubled
+        Assert.Equal((null, -1), OnPart(Part(bytes, 0)));    // duplicate
         Assert.Equal((null, -1), OnPart(Part(bytes, SnapshotFetcher.PartBytes)));
         _now += TimeSpan.FromSeconds(2);
-        _fetcher.OnTick();                                                               // the last one is lost: asked again
+        _fetcher.OnTick();    // the last chunk is lost and requested again
         var (fetched, missed) = OnPart(Part(bytes, 2 * SnapshotFetcher.PartBytes));
 
         Assert.Equal(-1, missed);
@@ -78,10 +78,10 @@ public sealed class SnapshotFetcherTests
 
         Assert.Equal((null, -1), OnPart(Part(bytes, 0) with { EndOffset = 7 }));
         Assert.NotNull(FetchRest(bytes, 9).Snapshot);
-        Assert.Equal((null, -1), OnPart(Part(bytes, 0)));    // nobody waits any more
+        Assert.Equal((null, -1), OnPart(Part(bytes, 0)));    // no fetch is pending
     }
 
-    /// <returns>What became of the fetch: the snapshot, or the end offset of the one that cannot be had; null and −1 when it goes on.</returns>
+    /// <returns>The snapshot, or the end offset of the unavailable one; null and −1 while the fetch continues.</returns>
     private (MetadataSnapshot? Snapshot, long Missed) OnPart(SnapshotPart part)
     {
         _end = (null, -1);

@@ -10,7 +10,7 @@ using Akka.TestKit;
 
 namespace ActorBroker.Tests.Groups.Consumers;
 
-/// <summary>What a coordinator stores of groups of the new protocol, and when it answers.</summary>
+/// <summary>What a coordinator stores for groups of the new consumer protocol, and when it responds.</summary>
 public sealed class ConsumerGroupCoordinatorTests : SessionKit
 {
     private const string Offsets = "__consumer_offsets";
@@ -108,7 +108,7 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
         Stored(left);
     }
 
-    /// <summary>Which topics fit is not stored: the next coordinator has to find out before it takes anything from anybody.</summary>
+    /// <summary>The matching topics are not stored: the next coordinator must resolve the pattern before it revokes anything.</summary>
     [Fact]
     public async Task A_pattern_means_the_same_topics_at_the_next_coordinator()
     {

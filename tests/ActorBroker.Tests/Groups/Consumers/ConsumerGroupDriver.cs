@@ -4,8 +4,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Groups.Consumers;
 
-/// <summary>Drives a <see cref="ConsumerGroup"/> and its members on a clock that moves from one event to the next. Whatever happens, no two of them ever read
-/// the same partition.</summary>
+/// <summary>Drives a <see cref="ConsumerGroup"/> and its members on an event-driven clock. Checks that no two members ever own the same partition.</summary>
 internal sealed class ConsumerGroupDriver(int membersMax = 1000)
 {
     private const int TickMilliseconds = 250;
@@ -48,7 +47,7 @@ internal sealed class ConsumerGroupDriver(int membersMax = 1000)
         }
     }
 
-    /// <summary>It says nothing any more, and reads nothing.</summary>
+    /// <summary>The consumer stops sending heartbeats and reading.</summary>
     public void Kill(SimulatedConsumer consumer) => Consumers.Remove(consumer);
 
     public void Beat(SimulatedConsumer consumer)
@@ -61,7 +60,7 @@ internal sealed class ConsumerGroupDriver(int membersMax = 1000)
         }
     }
 
-    /// <summary>One command; what has changed is stored before the answer is seen.</summary>
+    /// <summary>Sends one command; changes are stored before the response is returned.</summary>
     public IReply Send(IGroupCommand command)
     {
         switch (command)
@@ -89,7 +88,7 @@ internal sealed class ConsumerGroupDriver(int membersMax = 1000)
 
     public ConsumerHeartbeatAnswered Ask(ConsumerHeartbeat command) => Assert.IsType<ConsumerHeartbeatAnswered>(Send(command));
 
-    /// <summary>Time goes on: members come when they have to.</summary>
+    /// <summary>Advances time; members act when they are due.</summary>
     public void Pass(double seconds)
     {
         var end = Now + (long)(seconds * 1000);
@@ -118,7 +117,7 @@ internal sealed class ConsumerGroupDriver(int membersMax = 1000)
         }
     }
 
-    /// <summary>Until each member has what it is to have, and knows it; the milliseconds that took.</summary>
+    /// <summary>Runs until every member has its target assignment, and returns the elapsed milliseconds.</summary>
     public long Settle(double atMostSeconds = 60)
     {
         var from = Now;
@@ -132,7 +131,7 @@ internal sealed class ConsumerGroupDriver(int membersMax = 1000)
         return Now - from;
     }
 
-    /// <summary>Another coordinator takes over: it knows what is stored, and nothing else.</summary>
+    /// <summary>Fails over to a coordinator that has only the stored state.</summary>
     public void FailOver()
     {
         _table = new GroupTable(_settings);

@@ -2,7 +2,7 @@ using ActorBroker.Groups.Consumers;
 
 namespace ActorBroker.Tests.Groups.Consumers;
 
-/// <summary>What holds whatever members, topics and coordinators do. Each case says its seed.</summary>
+/// <summary>Invariants under random member, topic and coordinator changes. Each case reports its seed.</summary>
 public sealed class ConsumerGroupPropertyTests
 {
     [Theory]
@@ -45,7 +45,7 @@ public sealed class ConsumerGroupPropertyTests
         }
 
         driver.FailsToStore = () => false;
-        driver.Pass(50);    // the sessions of those who are gone end
+        driver.Pass(50);    // the sessions of departed members expire
         driver.Settle(120);
         CheckShares(driver);
         var epoch = driver.Group.Epoch;
@@ -100,7 +100,7 @@ public sealed class ConsumerGroupPropertyTests
         Subscription Any() => random.Next(3) == 0 ? Subscription.To([], "a.*") : Subscription.To(names.Where(_ => random.Next(2) == 0).DefaultIfEmpty("a"));
     }
 
-    /// <summary>Each partition that somebody wants is read.</summary>
+    /// <summary>Every subscribed partition has an owner.</summary>
     private static void CheckShares(ConsumerGroupDriver driver)
     {
         var wanted = driver.Consumers.SelectMany(consumer => driver.Topics.TopicsOf(consumer.Subscription)).Distinct()

@@ -20,7 +20,7 @@ public sealed class ConsumerGroupScaleTests
         Assert.All(driver.Consumers, consumer => Assert.Equal(4, consumer.Owned.Count));
     }
 
-    /// <summary>Each newcomer takes partitions from a few, and the others are left alone.</summary>
+    /// <summary>Each new member takes partitions from a few members and leaves the others alone.</summary>
     [Fact]
     public void Who_comes_to_a_large_group_disturbs_few()
     {

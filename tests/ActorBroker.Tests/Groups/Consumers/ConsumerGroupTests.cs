@@ -3,7 +3,7 @@ using ActorBroker.Groups.Consumers;
 
 namespace ActorBroker.Tests.Groups.Consumers;
 
-/// <summary>One case at a time of what the protocol says.</summary>
+/// <summary>One protocol rule per test.</summary>
 public sealed class ConsumerGroupTests
 {
     private readonly ConsumerGroupDriver _driver = new();
@@ -31,7 +31,7 @@ public sealed class ConsumerGroupTests
         Assert.Empty(_driver.Group.Unsaved);
     }
 
-    /// <summary>The steps of a move: less in the old epoch, the word that it is given up, the new epoch; and only then does the other get it.</summary>
+    /// <summary>The steps: a smaller assignment in the old epoch, the acknowledged revocation, the new epoch. Only then does the other member get the partition.</summary>
     [Fact]
     public void A_partition_moves_once_its_owner_has_given_it_up()
     {
@@ -77,7 +77,7 @@ public sealed class ConsumerGroupTests
         Assert.Equal("Empty", _driver.Group.State);
     }
 
-    /// <summary>The answer that told the new epoch may be lost: the member then still is in the one before, with no more than it had.</summary>
+    /// <summary>The response with the new epoch may be lost. The member is then still in the previous epoch, with no additional partitions.</summary>
     [Fact]
     public void A_member_may_be_one_epoch_behind_but_not_more()
     {

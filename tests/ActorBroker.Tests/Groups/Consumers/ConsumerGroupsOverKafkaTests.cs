@@ -4,7 +4,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Groups.Consumers;
 
-/// <summary>Groups of the new consumer protocol as clients and tools meet them.</summary>
+/// <summary>Groups of the new consumer protocol, as clients and tools see them.</summary>
 public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
 {
     private BrokerNode _node = null!;
@@ -80,7 +80,7 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
 
         ConsumerGroupHeartbeatResponse joined = null!;
         await Eventually.TrueAsync(async () => (joined = await AskAsync(Join("g", "next", Static), 1)).ErrorCode == 0, within: TimeSpan.FromSeconds(20));
-        Assert.Equal(1, joined.MemberEpoch);    // nobody else was asked to give anything up
+        Assert.Equal(1, joined.MemberEpoch);    // no other member had to revoke anything
         Assert.Equal([0, 1], Assert.Single(joined.Assignment!.TopicPartitions).Partitions);
 
         static void Static(ConsumerGroupHeartbeatRequest request) => (request.InstanceId, request.EndsWithConnection) = ("i", true);

@@ -8,7 +8,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Groups.Consumers;
 
-/// <summary>Topics that are what a test says.</summary>
+/// <summary>A topic view that the test controls.</summary>
 internal sealed class FixedTopics : ITopicView
 {
     private static readonly ConcurrentDictionary<string, Regex> Patterns = new();
@@ -19,7 +19,7 @@ internal sealed class FixedTopics : ITopicView
 
     public ClusterImage Image { get; private set; } = ClusterImage.Empty;
 
-    /// <summary>Makes a topic, or gives one more partitions.</summary>
+    /// <summary>Creates a topic, or adds partitions to one.</summary>
     public Guid Set(string name, int partitions)
     {
         var id = _topics.TryGetValue(name, out var known) ? known.Id : new Guid(++_made, 0, 0, new byte[8]);

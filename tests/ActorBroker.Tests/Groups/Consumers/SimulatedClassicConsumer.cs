@@ -6,8 +6,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Tests.Groups.Consumers;
 
-/// <summary>A member that speaks the classic protocol: it joins, is told its share, and joins again when its heartbeat is answered so.</summary>
-/// <param name="isEager">It gives up all before it joins; otherwise only what is taken from it, and then joins again.</param>
+/// <summary>A member of the classic protocol: it joins, gets its assignment, and rejoins when a heartbeat response requires it.</summary> <param name="isEager">True: revokes everything before joining. False: revokes only what it loses, and then rejoins.</param>
 internal sealed class SimulatedClassicConsumer(string clientId, Subscription subscription, bool isEager) : SimulatedConsumer("", subscription)
 {
     private const short Version = 3;

@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Groups.Consumers;
 
-/// <summary>A member as clients are: it says what is new, gives up before it takes, and comes again when it is told to.</summary>
+/// <summary>A member that acts like a real client: it sends only changes, revokes before it acquires, and sends heartbeats when the coordinator requires.</summary>
 internal class SimulatedConsumer(string id, Subscription subscription, string? instance = null, string? assignor = null)
 {
     private PartitionSet? _toldOwned;
@@ -19,7 +19,7 @@ internal class SimulatedConsumer(string id, Subscription subscription, string? i
 
     public int Epoch { get; protected set; }
 
-    /// <summary>What it reads.</summary>
+    /// <summary>The partitions that it consumes.</summary>
     public PartitionSet Owned { get; protected set; } = PartitionSet.Empty;
 
     /// <summary>Partitions that it lost while it was in the group.</summary>
@@ -30,12 +30,12 @@ internal class SimulatedConsumer(string id, Subscription subscription, string? i
     /// <summary>Milliseconds of the driver's clock.</summary>
     public long NextAt { get; protected set; }
 
-    /// <summary>Milliseconds that it takes to give partitions up; during them it still reads them, and says that it does.</summary>
+    /// <summary>Milliseconds that a revocation takes. Meanwhile the member still consumes the partitions and reports them as owned.</summary>
     public int RevocationTime { get; set; }
 
     public bool EndsWithConnection { get; init; }
 
-    /// <summary>What it is to have, once it has given up the rest.</summary>
+    /// <summary>Its assignment once the revocation completes.</summary>
     protected PartitionSet? Wanted { get; set; }
 
     public virtual void Subscribe(Subscription subscription, long now)
@@ -45,7 +45,7 @@ internal class SimulatedConsumer(string id, Subscription subscription, string? i
         NextAt = now;
     }
 
-    /// <summary>Says what it has to say now.</summary>
+    /// <summary>Sends the request that is due.</summary>
     public virtual void Act(Func<IGroupCommand, IReply> send, ClusterImage image, long now) => Hear(send(Next(now)), now);
 
     private ConsumerHeartbeat Next(long now)
@@ -69,7 +69,7 @@ internal class SimulatedConsumer(string id, Subscription subscription, string? i
         };
     }
 
-    /// <returns>Null: it only falls silent.</returns>
+    /// <returns>Null if it leaves without a request.</returns>
     public virtual ConsumerHeartbeat? Leaving(bool isForAWhile) => new(
         default, "g", Id, isForAWhile ? ConsumerHeartbeat.LeaveForAWhile : ConsumerHeartbeat.Leave, InstanceId, null, "client", "host", null, null, null, null, null);
 
@@ -77,7 +77,7 @@ internal class SimulatedConsumer(string id, Subscription subscription, string? i
     {
         if (reply is not ConsumerHeartbeatAnswered answer || answer.Error is not (GroupError.None or GroupError.UnknownMember or GroupError.FencedEpoch))
         {
-            // Not stored, or not now: it says all again.
+            // The change was not stored: resend the full state.
             _mustTellAll = true;
             NextAt = now + 100;
             return;
