@@ -2,7 +2,7 @@ using ActorBroker.Objects;
 
 namespace ActorBroker.Tests.Objects;
 
-/// <summary>What every object store must do.</summary>
+/// <summary>The contract that every object store must meet.</summary>
 internal static class StoreContract
 {
     /// <param name="store">Empty.</param>

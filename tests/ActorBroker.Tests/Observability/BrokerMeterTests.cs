@@ -3,7 +3,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Observability;
 
-/// <summary>What a node measures of itself.</summary>
+/// <summary>The metrics of a node.</summary>
 public sealed class BrokerMeterTests
 {
     [Fact]

@@ -2,14 +2,14 @@ using System.Diagnostics.Metrics;
 
 namespace ActorBroker.Tests.Observability;
 
-/// <summary>What an application sees that listens to the meter of one of its nodes.</summary>
+/// <summary>Listens to the meter of one node, as an application would.</summary>
 internal sealed class MeterReading : IDisposable
 {
     private readonly MeterListener _listener = new();
     private readonly List<Instrument> _instruments = [];
     private readonly Dictionary<string, long> _values = [];
 
-    /// <param name="node">Its number, which no other node of the process has.</param>
+    /// <param name="node">The node id, unique in the process.</param>
     public MeterReading(int node)
     {
         _listener.InstrumentPublished = (instrument, listener) =>
@@ -27,7 +27,7 @@ internal sealed class MeterReading : IDisposable
 
     public IReadOnlyList<Instrument> Instruments => _instruments;
 
-    /// <summary>All that is told now, by instrument and tags: <c>produce.records orders</c>.</summary>
+    /// <summary>The current measurements, by instrument and tags: <c>produce.records orders</c>.</summary>
     public IReadOnlyDictionary<string, long> Read()
     {
         _values.Clear();

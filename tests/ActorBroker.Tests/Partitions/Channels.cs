@@ -3,7 +3,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>All the answers to one message.</summary>
+/// <summary>Helpers for the channel of responses to one message.</summary>
 internal static class Channels
 {
     public static ChannelReader<object> Receive(ActorSystem system, IActorRef target, object message)
@@ -13,7 +13,7 @@ internal static class Channels
         return channel.Reader;
     }
 
-    /// <summary>The next answer, which must come within 30 seconds.</summary>
+    /// <summary>The next response, which must arrive within 30 seconds.</summary>
     public static Task<object> NextAsync(this ChannelReader<object> answers) => answers.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30));
 
     private sealed class Receiver : ReceiveActor

@@ -27,7 +27,7 @@ public class CompactionTests
 
         await WriteAsync(trio, "last", "1");
 
-        // The tombstone stays: node 3 still has what it deletes.
+        // The tombstone stays: node 3 still has the value that it deletes.
         await CompactedAsync(trio, "a= b=7 last=1", 1, 2);
         await trio.RestartAsync(3);
         await CompactedAsync(trio, "b=7 last=1", 1, 2, 3);
@@ -71,7 +71,7 @@ public class CompactionTests
         await CompactedAsync(trio, "a=27 b=28 c=29 last=1", 3);
     }
 
-    /// <summary>Nothing else ends the segment that is written to.</summary>
+    /// <summary>Nothing else rolls the active segment.</summary>
     [Fact]
     public async Task What_is_superseded_goes_after_the_longest_lag_although_its_segment_was_still_written_to()
     {
@@ -106,10 +106,10 @@ public class CompactionTests
             batch.Add(now, Encoding.UTF8.GetBytes(key), value is null ? null : Encoding.UTF8.GetBytes(value));
             return await trio.AppendAsync(await trio.LeaderAsync(-1, 1, 2, 3), batch.ToArray()) is Appended;    // the leader may have changed since
         });
-        await Eventually.TrueAsync(() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() > now + 1);    // the next one begins a segment
+        await Eventually.TrueAsync(() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() > now + 1);    // the next record starts a segment
     }
 
-    /// <summary>Until these replicas have exactly these records. The last one is written again all the time, so that the one before can be compacted.</summary>
+    /// <summary>Waits until these replicas have exactly these records. Keeps rewriting the last one, so that its predecessor can be compacted.</summary>
     private static Task<string[]> CompactedAsync(ReplicaTrio trio, string expected, params int[] nodes) => Eventually.GetAsync(
         async () =>
         {

@@ -34,7 +34,7 @@ public sealed class EmptyBatchTests
         return first.BaseOffset.Value;
     }
 
-    /// <summary>Others may come before it, none of which says that there is something.</summary>
+    /// <summary>Skips earlier responses, none of which may report data.</summary>
     private static async Task<T> NextAsync<T>(System.Threading.Channels.ChannelReader<object> answers, Func<T, bool> isMeant)
     {
         while (true)

@@ -27,7 +27,7 @@ public sealed class FencingTests
             await DegradedAsync(node);
             Assert.Equal("t-1", Assert.Single(node.Health().Fenced).Partition);
 
-            // The disk is well again, but what the failed write left behind is not known: only a restart looks.
+            // The disk has recovered, but the effect of the failed write is unknown until a restart checks the log.
             files.Broken = null;
             Assert.Equal(ErrorCode.KafkaStorageError, (ErrorCode)(await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("late"))).ErrorCode);
             Assert.Equal(["one"], await client.ConsumeAsync("t", 1));
@@ -212,11 +212,11 @@ public sealed class FencingTests
             await using var client = await KafkaClient.ConnectAsync(node);
             await client.CreateTopicAsync("t");
 
-            files.Broken = $"{Path.DirectorySeparatorChar}metadata{Path.DirectorySeparatorChar}0000";    // the log; hard states are a file of their own
+            files.Broken = $"{Path.DirectorySeparatorChar}metadata{Path.DirectorySeparatorChar}0000";    // the log; hard states are in a separate file
             var first = await CreateAsync(client, "new");
-            Assert.Equal(ErrorCode.NotController, (ErrorCode)first.ErrorCode);    // it may have been noted: look
+            Assert.Equal(ErrorCode.NotController, (ErrorCode)first.ErrorCode);    // it may have been stored, so the client must check
             var later = await Eventually.GetAsync(
-                () => CreateAsync(client, "new", timeoutMs: 1000),    // a controller that is stopping may not answer
+                () => CreateAsync(client, "new", timeoutMs: 1000),    // a stopping controller may not respond
                 answer => (ErrorCode)answer.ErrorCode == ErrorCode.KafkaStorageError,
                 TimeSpan.FromMinutes(1));
             Assert.Contains("no space left", later.ErrorMessage, StringComparison.Ordinal);
@@ -268,7 +268,7 @@ public sealed class FencingTests
                 await client.ProduceAsync("t", 1, $"{i}");
             }
 
-            // A partition that is fenced is left as a crash leaves it: the next start checks every batch.
+            // A failed partition is left as after a crash: the next start checks every batch.
             files.Broken = "t-1";
             await client.ProduceBatchAsync("t", 1, KafkaRequests.Batch("lost"));
             files.Broken = null;
@@ -291,7 +291,7 @@ public sealed class FencingTests
         Assert.Equal(3, await back.ProduceAsync("t", 0, "goes on"));
     }
 
-    /// <summary>The node learns of a fenced partition after the client does.</summary>
+    /// <summary>The node learns of a failed partition after the client does.</summary>
     private static Task DegradedAsync(BrokerNode node) => Eventually.TrueAsync(() => node.Health().Status == "degraded");
 
     private static async Task<CreateTopicsResponse.CreatableTopicResult> CreateAsync(

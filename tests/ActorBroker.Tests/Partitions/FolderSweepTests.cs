@@ -69,7 +69,7 @@ public sealed class FolderSweepTests : IDisposable
         Assert.Equal(["deleted-1", "orders-1", "orders-2"], Folders());
     }
 
-    /// <summary>The disk was full before it had said whose it is.</summary>
+    /// <summary>The disk filled up before the folder's owner was recorded.</summary>
     [Fact]
     public void A_folder_that_was_being_made_is_deleted_unless_it_has_records()
     {

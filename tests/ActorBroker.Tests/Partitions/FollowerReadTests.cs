@@ -5,7 +5,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>Consumers that read a follower because it is nearer (KIP-392).</summary>
+/// <summary>Consumers that fetch from the closest replica (KIP-392).</summary>
 public sealed class FollowerReadTests
 {
     [Fact]
@@ -25,7 +25,7 @@ public sealed class FollowerReadTests
         await using var trio = await ReplicaTrio.StartAsync();
         trio.CutOff(3);
         await trio.StoreAsync(1, "committed");
-        trio.Cut(2, 1);    // it takes records, and nobody hears that it has them
+        trio.Cut(2, 1);    // it receives records, but its acknowledgements are lost
         Assert.IsType<Appended>(await trio.AppendAsync(1, KafkaRequests.Batch("a"), Acks.Leader));
 
         var fetched = await Eventually.GetAsync(() => AskAsync(trio, 2, 2), answer => answer is Fetched);    // until then it does not have it

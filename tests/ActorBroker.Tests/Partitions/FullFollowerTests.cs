@@ -5,7 +5,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>The leader does not hear of its followers' disks here, like a node of an earlier version.</summary>
+/// <summary>The leader gets no disk reports from its followers here, like a node of an earlier version.</summary>
 public sealed class FullFollowerTests
 {
     private const long Mark = 1 << 30;

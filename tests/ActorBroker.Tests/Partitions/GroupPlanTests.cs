@@ -5,7 +5,7 @@ using ActorBroker.Raft;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>Node 2 leads, and knows what the metadata says, now or a while ago.</summary>
+/// <summary>Node 2 leads, with current or stale metadata.</summary>
 public sealed class GroupPlanTests
 {
     private static readonly ReplicaId Self = new(2);

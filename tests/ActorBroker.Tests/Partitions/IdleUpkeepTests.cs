@@ -7,7 +7,7 @@ using static ActorBroker.Tests.Partitions.Tiering.TieredTrio;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>Upkeep goes on without any client request, whatever happens to the partition while it is pending.</summary>
+/// <summary>Log maintenance continues without client requests, whatever happens to the partition while it is pending.</summary>
 public sealed class IdleUpkeepTests
 {
     private static readonly string[] Passivating = ["broker.partition.idle-timeout=200ms"];

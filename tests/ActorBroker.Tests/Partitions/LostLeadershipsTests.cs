@@ -7,7 +7,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>Node 1 is taken for the leader of a partition.</summary>
+/// <summary>The metadata names node 1 as the leader of a partition.</summary>
 public sealed class LostLeadershipsTests
 {
     private readonly PartitionDirectory _directory = new();
@@ -24,7 +24,7 @@ public sealed class LostLeadershipsTests
 
         var lost = Assert.Single(_leaderships.Look(_image));
         Assert.Equal(("orders-0", 0), (lost.Partition.ToString(), lost.Epoch.Value));
-        Assert.Equal(_image.Topic("orders")!.Partitions[0].Replicas, lost.OutOfSync);    // in sync with nobody
+        Assert.Equal(_image.Topic("orders")!.Partitions[0].Replicas, lost.OutOfSync);    // no replica is in sync
 
         var known = _image.WithTopic("orders", _image.Topic("orders")!.Partitions[0] with { OutOfSync = [new NodeId(1)] });
         Assert.Empty(_leaderships.Look(known));

@@ -7,7 +7,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>Two of three replicas do not come back, and somebody decides that the third goes on.</summary>
+/// <summary>Two of three replicas are lost, and the operator elects the third.</summary>
 public sealed class LostReplicasTests
 {
     [Theory]
@@ -38,7 +38,7 @@ public sealed class LostReplicasTests
         await trio.AreSameAsync(1, 3);
     }
 
-    /// <summary>Nobody has used it where it is now, so there is nothing on a disk that says so.</summary>
+    /// <summary>The partition is unused on its current node, so nothing on disk records it.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -65,7 +65,7 @@ public sealed class LostReplicasTests
         Assert.Equal(["a"], await trio.ReadAsync(3));
     }
 
-    /// <summary>Another node is to lead it, as that one leads less, before any has begun with it.</summary>
+    /// <summary>A less loaded node becomes the preferred leader before any replica has started.</summary>
     [Fact]
     public async Task A_partition_begins_whose_replicas_are_in_another_order_already()
     {

@@ -7,7 +7,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>Partitions that only one node has go to another one.</summary>
+/// <summary>Reassignment of partitions with a single replica.</summary>
 public sealed class MoveTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -136,7 +136,7 @@ public sealed class MoveTests
 
     private static bool HasFolder(ReplicaTrio trio, int node) => Directory.Exists(trio[node].Storage.FolderOf(ReplicaTrio.Name));
 
-    /// <summary>As an idempotent producer does: again and again, on whichever node leads, with the same sequence number.</summary>
+    /// <summary>Retries like an idempotent producer: on the current leader, with the same sequence number.</summary>
     private static Task StoreWhereItCanAsync(ReplicaTrio trio, int sequence) => Eventually.TrueAsync(
         async () =>
         {

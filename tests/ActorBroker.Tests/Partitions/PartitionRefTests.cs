@@ -143,7 +143,7 @@ public sealed class PartitionRefTests : TestKit
             route.Open(target);
             if (route.TryClose())
             {
-                // All that came before is in the mailbox: this is behind it.
+                // All earlier messages are in the mailbox, ahead of this one.
                 await target.Ask<ActorIdentity>(new Identify(0), TimeSpan.FromSeconds(30));
             }
         }

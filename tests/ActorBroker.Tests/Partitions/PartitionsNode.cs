@@ -10,8 +10,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>The partitions of one node, without the rest of it: what the controller would say is said by the test, what it would hear is
-/// read from <see cref="NextAsync"/>.</summary>
+/// <summary>The partitions of one node, in isolation. The test plays the controller, and reads the events for it from <see cref="NextAsync"/>.</summary>
 internal sealed class PartitionsNode : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -32,12 +31,10 @@ internal sealed class PartitionsNode : IAsyncDisposable
 
     public PartitionDirectory Directory { get; }
 
-    /// <summary>Told every event, in the node's threads, besides <see cref="NextAsync"/>.</summary>
+    /// <summary>Called with every event on the node's threads, in addition to <see cref="NextAsync"/>.</summary>
     public Action<object>? Seen { get; set; }
 
-    /// <param name="peers">The ways to replicas on other nodes.</param>
-    /// <param name="boot">The machine's, see <see cref="Log.Files.ILogFiles.Boot"/>.</param>
-    /// <param name="time">Null: the real clock.</param>
+    /// <param name="peers">The routes to replicas on other nodes.</param> <param name="boot">The machine's boot id, see <see cref="Log.Files.ILogFiles.Boot"/>.</param> <param name="time">Null: the real clock.</param>
     public static async Task<PartitionsNode> StartAsync(
         int id, string folder, Func<NodeId, NodeThrottle?> throttles, IReplicaPeers peers, int boot = 0, PacedTime? time = null,
         IObjectStore? bucket = null, params string[] settings)
@@ -74,10 +71,10 @@ internal sealed class PartitionsNode : IAsyncDisposable
 
     public IActorRef Partitions { get; }
 
-    /// <summary>Hears the other nodes' heartbeats.</summary>
+    /// <summary>Receives the other nodes' heartbeats.</summary>
     public IActorRef Watch { get; }
 
-    /// <summary>The next event of a kind; others before it are left out.</summary>
+    /// <summary>The next event of a type; skips other events.</summary>
     public async Task<T> NextAsync<T>(Func<T, bool>? isMeant = null)
     {
         using var patience = new CancellationTokenSource(Patience);
@@ -107,7 +104,7 @@ internal sealed class PartitionsNode : IAsyncDisposable
         await System.Terminate();
     }
 
-    /// <summary>Ends as a process that is killed does.</summary>
+    /// <summary>Stops like a killed process.</summary>
     public async ValueTask DisposeAsync() => await System.Terminate();
 
     private sealed class Parent : ReceiveActor

@@ -6,7 +6,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>A partition without traffic, whose replicas neither send nor get ticks until something happens.</summary>
+/// <summary>A quiesced partition: its replicas send nothing and get no ticks until something happens.</summary>
 public class QuietGroupTests
 {
     private static readonly TopicPartition Second = new("t", 1);
@@ -120,7 +120,7 @@ public class QuietGroupTests
         await Eventually.TrueAsync(() => trio[2].Directory.FindLeader(Second) is not null || trio[3].Directory.FindLeader(Second) is not null);
     }
 
-    /// <summary>The topic gets a second partition, of which its first leader hears nothing for more than an election timeout.</summary>
+    /// <summary>Adds a second partition, which its initial leader does not learn of for more than an election timeout.</summary>
     private static async Task<TopicImage> BeginWithoutLeaderAsync(ReplicaTrio trio)
     {
         var wider = trio.Topic with { Partitions = [trio.Partition, trio.Partition with { Number = Second.Partition }] };

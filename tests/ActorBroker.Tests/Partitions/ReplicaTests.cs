@@ -65,7 +65,7 @@ public class ReplicaTests
         Assert.Equal(["a", "b"], await trio.ReadAsync(leader));
     }
 
-    /// <summary>Consumers that hear of an offset that there is none begin anew at the log's start or end.</summary>
+    /// <summary>On an out-of-range error, consumers reset to the log's start or end.</summary>
     [Fact]
     public async Task Only_a_leader_that_still_leads_says_that_there_is_no_such_offset()
     {
@@ -82,7 +82,7 @@ public class ReplicaTests
         Assert.Equal(FetchError.NotLeader, Assert.IsType<FetchRefused>(await asked).Error);
     }
 
-    /// <summary>Kafka's Java client sends its second batch to the next leader while the first one waits for its answer from the one before.</summary>
+    /// <summary>Kafka's Java client sends its second batch to the new leader while the first still awaits a response from the old one.</summary>
     [Fact]
     public async Task A_producers_second_batch_does_not_overtake_its_first_and_one_that_was_forgotten_goes_on()
     {
@@ -97,7 +97,7 @@ public class ReplicaTests
         Assert.Equal(["first", "second", "later"], await trio.ReadAsync(1));
     }
 
-    /// <summary>Who reads a changelog up to an end that is too early goes on with a state of the past.</summary>
+    /// <summary>A client that restores a changelog up to a stale end offset continues with stale state.</summary>
     [Fact]
     public async Task Only_a_leader_that_still_leads_confirms_where_the_log_ends()
     {
@@ -297,7 +297,7 @@ public class ReplicaTests
 
         var leader = await trio.LeaderAsync(above: 1, 2, 3);
         Assert.Equal(2, trio.EpochOf(leader));
-        Assert.Equal(1, await trio.StoreAsync(leader, "b"));    // no record of the broker's own between the two
+        Assert.Equal(1, await trio.StoreAsync(leader, "b"));    // no internal record between the two
     }
 
     [Fact]
@@ -360,7 +360,7 @@ public class ReplicaTests
 
         await trio.AreSameAsync(1, 2, 3);
         await trio.KillAsync(2);
-        await trio.StoreAsync(1, "c");    // needs the one that was lost
+        await trio.StoreAsync(1, "c");    // needs the rebuilt replica
     }
 
     [Fact]
@@ -401,7 +401,7 @@ public class ReplicaTests
 
         await trio.AreSameAsync(1, 2, 3);
         await trio.KillAsync(2);
-        await trio.StoreAsync(1, "c");    // needs the one that was lost
+        await trio.StoreAsync(1, "c");    // needs the rebuilt replica
     }
 
     [Fact]
@@ -421,7 +421,7 @@ public class ReplicaTests
         await IsSentToAsync(trio, 1, leader);
     }
 
-    /// <summary>As a node whose metadata cannot be written on the same disk: others lead, and cannot tell it.</summary>
+    /// <summary>As when the node's metadata is on the same full disk, so it cannot learn of the new leader.</summary>
     [Fact]
     public async Task A_leader_whose_disk_is_full_and_that_hears_of_nobody_does_not_keep_consumers_for_ever()
     {
@@ -458,7 +458,7 @@ public class ReplicaTests
         Nodes = ImmutableDictionary<NodeId, NodeImage>.Empty.Add(new NodeId(1), new NodeImage(new NodeId(1), "host", 9092, null)),
     };
 
-    /// <summary>Whoever comes to a node where the partition is fenced.</summary>
+    /// <summary>Checks that clients of a node with a failed partition are redirected to the leader.</summary>
     private static async Task IsSentToAsync(ReplicaTrio trio, int node, int leader)
     {
         await Eventually.TrueAsync(() => trio[node].Directory.Find(ReplicaTrio.Name)!.Followed == new NodeId(leader));

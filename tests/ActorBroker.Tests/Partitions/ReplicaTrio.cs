@@ -15,7 +15,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>Three nodes that hold one partition, with the metadata in the hands of the test. What their replicas send each other goes from actor to actor.</summary>
+/// <summary>Three nodes that host one partition, with metadata that the test controls. Replica messages pass directly between actors.</summary>
 internal sealed class ReplicaTrio : IAsyncDisposable
 {
     public static readonly TopicPartition Name = new("t", 0);
@@ -36,14 +36,14 @@ internal sealed class ReplicaTrio : IAsyncDisposable
 
     public PartitionsNode this[int node] => _nodes[node];
 
-    /// <summary>Of all three nodes.</summary>
+    /// <summary>Shared by all three nodes.</summary>
     public TimeProvider Clock => _time.Clock;
 
     public MemoryObjectStore Bucket => field ??= new(Clock);
 
     public PartitionImage Partition => Topic.Partitions[0];
 
-    /// <summary>What people limited of what nodes give and take.</summary>
+    /// <summary>The replication throttle of each node.</summary>
     public Func<NodeId, NodeThrottle?> ThrottleOf { get; set; } = _ => null;
 
     /// <summary>The partition is created while the three nodes run, and node 1 leads it.</summary>
@@ -112,16 +112,14 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         Publish();
     }
 
-    /// <summary>Changes the partition's replicas by one move, as the metadata would, until the group has done all of it.</summary>
-    /// <param name="from">−1: a replica is added.</param>
-    /// <param name="to">−1: a replica is taken away.</param>
+    /// <summary>Publishes one reassignment step as the metadata would, and waits until the group completes it.</summary> <param name="from">−1: a replica is added.</param> <param name="to">−1: a replica is removed.</param>
     public async Task MoveAsync(long number, int from, int to)
     {
         Publish(Partition with { Move = new PartitionMove(number, from < 0 ? NodeId.None : new NodeId(from), to < 0 ? NodeId.None : new NodeId(to)) });
         await FinishMoveAsync();
     }
 
-    /// <summary>Until the group has done all of the move that is under way.</summary>
+    /// <summary>Waits until the group completes the current reassignment.</summary>
     public async Task FinishMoveAsync()
     {
         while (Partition.Move is { } move)
@@ -150,7 +148,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         }
     }
 
-    /// <summary>Nothing passes between a node and the others.</summary>
+    /// <summary>Isolates a node from the others.</summary>
     public void CutOff(int node, bool isCut = true)
     {
         foreach (var other in (int[])[1, 2, 3])
@@ -159,10 +157,10 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         }
     }
 
-    /// <summary>What one node sends another one does not arrive.</summary>
+    /// <summary>Drops the messages from one node to another.</summary>
     public void Cut(int from, int to, bool isCut = true) => _cut[(from, to)] = isCut;
 
-    /// <summary>Until no replica sends anything for a second, in which an awake leader has five heartbeats.</summary>
+    /// <summary>Waits until no replica sends anything for a second, in which an active leader sends five heartbeats.</summary>
     public async Task IsQuietAsync()
     {
         var (mails, since) = (-1, 0L);
@@ -177,14 +175,14 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         });
     }
 
-    /// <summary>As a process that is killed ends.</summary>
+    /// <summary>Stops the node like a killed process.</summary>
     public async Task KillAsync(int node)
     {
         _nodes.TryRemove(node, out var killed);
         await killed!.DisposeAsync();
     }
 
-    /// <summary>The node is killed, and has nothing when it comes back: neither a log nor its state.</summary>
+    /// <summary>Kills the node and deletes its log and its hard state.</summary>
     public async Task ForgetAllAsync(int node)
     {
         await KillAsync(node);
@@ -212,7 +210,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         this[node].Tell(Topic with { Partitions = [Topic.Partitions[0] with { Epoch = new LeaderEpoch(2) }] });
     }
 
-    /// <summary>The one of these nodes that leads in an epoch after <paramref name="above"/>.</summary>
+    /// <summary>Waits until one of these nodes leads in an epoch after <paramref name="above"/>.</summary>
     public async Task<int> LeaderAsync(int above, params int[] among)
     {
         var leader = 0;
@@ -249,7 +247,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
             using var lease = fetched.Batches;
             foreach (var batch in new BatchSequence(lease.Bytes.Span, int.MaxValue))
             {
-                Assert.False(batch is { IsControl: true, RecordCount: > 0 });    // clients that know no transactions take its record for a user's
+                Assert.False(batch is { IsControl: true, RecordCount: > 0 });    // clients without transaction support would treat its record as user data
                 using var records = new RecordReader(batch);
                 while (records.MoveNext())
                 {
@@ -261,10 +259,10 @@ internal sealed class ReplicaTrio : IAsyncDisposable
         }
     }
 
-    /// <summary>Until the segment files of all these nodes hold the same batches, byte for byte, from where the last of them begins.</summary>
+    /// <summary>Waits until the segment files of these nodes hold identical batches, from the highest log start offset on.</summary>
     public Task AreSameAsync(params int[] nodes) => Eventually.GetAsync(() => TextOf(nodes), text => text.Distinct().Count() == 1);
 
-    /// <summary>All that is in the segment files of a node, as key=value; none while they change.</summary>
+    /// <summary>The records in a node's segment files, as key=value; empty while the files change.</summary>
     public IReadOnlyList<string> RecordsOf(int node)
     {
         List<string> found = [];

@@ -4,7 +4,7 @@ using ActorBroker.Partitions.Passivation;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>What a node finds of its partitions when it is started again.</summary>
+/// <summary>The state of a node's partitions after a restart.</summary>
 public sealed class SleepRestartTests
 {
     private const string NoTicks = "broker.partition.idle-timeout=1d";

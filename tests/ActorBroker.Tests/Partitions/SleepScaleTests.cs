@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 namespace ActorBroker.Tests.Partitions;
 
 /// <summary>A whole node with many partitions. The benchmark <c>partitions</c> does the same with 20,000.</summary>
-/// <remarks>Alone in the process: what the heap holds for others would count, too.</remarks>
+/// <remarks>Runs alone, because it measures the heap of the whole process.</remarks>
 [Collection(nameof(SleepScaleTests))]
 [CollectionDefinition(nameof(SleepScaleTests), DisableParallelization = true)]
 [Trait(Tier.Name, Tier.Integration)]
@@ -51,7 +51,7 @@ public sealed class SleepScaleTests(ITestOutputHelper output)
         await ProduceAsync(back, "many", Partitions);
     }
 
-    /// <summary>The actors of partitions that have closed their files may take a moment to be gone.</summary>
+    /// <summary>The actors of closed partitions may take a moment to stop.</summary>
     private static async Task CostLittleAsync(BrokerNode node, long before)
     {
         var partitions = (ActorRefWithCell)await node.System.ActorSelection("/user/broker/partitions").ResolveOne(Patience);

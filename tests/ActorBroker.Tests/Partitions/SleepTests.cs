@@ -11,7 +11,7 @@ namespace ActorBroker.Tests.Partitions;
 
 public sealed class SleepTests
 {
-    /// <summary>The tests tick themselves.</summary>
+    /// <summary>The tests send the ticks.</summary>
     private const string NoTicks = "broker.partition.idle-timeout=1d";
     private const string ForEver = "broker.log.retention-age=infinite";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -230,7 +230,7 @@ public sealed class SleepTests
         Assert.False(await IsAwakeAsync(sole.Node));
     }
 
-    /// <summary>Only so many are opened at a time, when a node starts.</summary>
+    /// <summary>A starting node opens only a limited number of partitions at a time.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -324,7 +324,7 @@ public sealed class SleepTests
         },
         what: "asleep");
 
-    /// <summary>Answered behind all that the node's partitions were told before.</summary>
+    /// <summary>The response follows all earlier messages to the node's partitions.</summary>
     internal static async Task<bool> IsAwakeAsync(PartitionsNode node)
     {
         await node.Partitions.Ask<ActorIdentity>(new Identify(0), Patience);

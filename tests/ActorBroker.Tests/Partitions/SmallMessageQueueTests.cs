@@ -90,7 +90,7 @@ public sealed class SmallMessageQueueTests
                 var (sender, number) = ((int, int))envelope.Message;
                 if (number % 1000 == 0)
                 {
-                    _queue.EnqueueFirst(envelope);    // as an actor does that had put it aside
+                    _queue.EnqueueFirst(envelope);    // as when an actor unstashes it
                     Assert.True(_queue.TryDequeue(out envelope));
                 }
 

@@ -9,7 +9,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Partitions;
 
-/// <summary>A node with one partition that nobody else has, and the metadata in the hands of the test.</summary>
+/// <summary>A node with one single-replica partition, and metadata that the test controls.</summary>
 internal sealed class SolePartition : IAsyncDisposable
 {
     public static readonly TopicPartition Name = new("t", 0);
@@ -25,7 +25,7 @@ internal sealed class SolePartition : IAsyncDisposable
 
     public PartitionImage Partition => Topic.Partitions[0];
 
-    /// <summary>The present one.</summary>
+    /// <summary>The current node instance.</summary>
     public PartitionsNode Node { get; private set; } = null!;
 
     public static async Task<SolePartition> StartAsync(params string[] settings)
@@ -37,10 +37,10 @@ internal sealed class SolePartition : IAsyncDisposable
         return sole;
     }
 
-    /// <summary>With the folder that the one before had.</summary>
+    /// <summary>Starts a node on the previous instance's data directory.</summary>
     public async Task StartNodeAsync() => Node = await PartitionsNode.StartAsync(1, _folder.Path, _ => null, new NoPeers(), settings: _settings);
 
-    /// <summary>The metadata changes, and the node is told.</summary>
+    /// <summary>Publishes changed metadata to the node.</summary>
     public void Publish(PartitionImage partition)
     {
         Topic = Topic with { Partitions = [partition] };
@@ -53,14 +53,14 @@ internal sealed class SolePartition : IAsyncDisposable
         Publish(Partition);
     }
 
-    /// <summary>The topic was deleted, and another one of its name is made.</summary>
+    /// <summary>Deletes the topic and creates another with the same name.</summary>
     public void Renew()
     {
         Topic = Topic with { Id = Guid.NewGuid() };
         Publish(new PartitionImage(0, [new NodeId(1)], new NodeId(1), LeaderEpoch.None));
     }
 
-    /// <summary>Until the node has nothing of the partition any more.</summary>
+    /// <summary>Waits until the node has no data of the partition.</summary>
     public async Task GoneAsync()
     {
         await Eventually.TrueAsync(() => !Node.Storage.Files.FolderExists(Node.Storage.FolderOf(Name)));

@@ -5,7 +5,7 @@ using ActorBroker.Testing;
 
 namespace ActorBroker.Tests.Replication;
 
-/// <summary>Reading the hard state that an earlier version left.</summary>
+/// <summary>Reading the hard state file of an earlier version.</summary>
 public sealed class FormerStateFileTests
 {
     private const int HeaderBytes = 16;
@@ -37,14 +37,14 @@ public sealed class FormerStateFileTests
 
         whole[^1] ^= 1;
         Assert.Equal([1L], Read(whole));
-        Assert.Equal([1L], Read([.. first, .. new byte[100]]));    // the file had grown, its data was still to come
+        Assert.Equal([1L], Read([.. first, .. new byte[100]]));    // the file had grown, but its data was not written yet
     }
 
     [Theory]
     [InlineData(0, 0)]                              // another file
-    [InlineData(8, 8)]                              // said to be deleted, and there
+    [InlineData(8, 8)]    // marked as deleted, but present
     [InlineData(HeaderBytes + 2, HeaderBytes)]      // a length that reaches beyond the file
-    [InlineData(HeaderBytes + 3, HeaderBytes)]      // a length that cannot be
+    [InlineData(HeaderBytes + 3, HeaderBytes)]    // an invalid length
     [InlineData(HeaderBytes + 30, HeaderBytes)]     // an event
     public void Damage_to_what_was_acknowledged_is_refused(int at, int position)
     {

@@ -38,7 +38,7 @@ public sealed class HardStatesTests
         Assert.Equal(flushes + 1, _disk.Calls[DiskOperation.Flush]);
     }
 
-    /// <summary>Writes until the file has been made anew once more, on a disk that takes one more step each time; crashes then in every way.</summary>
+    /// <summary>Writes until the file is rewritten once more, crashing after each disk operation in turn, in every crash mode.</summary>
     [Fact]
     public void What_was_written_is_there_after_a_crash_at_any_step()
     {
@@ -71,7 +71,7 @@ public sealed class HardStatesTests
                 }
                 catch (LogIOException)
                 {
-                    // The next life sees what is there.
+                    // The next run continues from the recovered state.
                 }
 
                 states.Dispose();
@@ -149,7 +149,7 @@ public sealed class HardStatesTests
         Assert.Empty(states.Find(IdOf(0)));
     }
 
-    /// <summary>Every byte of the part that was made in one step: only the one whose state it was is refused.</summary>
+    /// <summary>Corrupts each byte of the atomically written part: only the partition that owns it fails.</summary>
     [Fact]
     public void Damage_hurts_the_one_whose_state_was_there()
     {

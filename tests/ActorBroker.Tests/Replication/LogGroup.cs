@@ -8,7 +8,7 @@ using ActorBroker.Testing;
 
 namespace ActorBroker.Tests.Replication;
 
-/// <summary>Replicas of one log, on disks in memory. What they ask for is done in order by <see cref="Run"/>, in the test's thread.</summary>
+/// <summary>Replicas of one log on in-memory disks. <see cref="Run"/> executes their effects in order, on the test's thread.</summary>
 internal sealed class LogGroup : IDisposable
 {
     private readonly Queue<(LogReplica Replica, Action Act)> _work = new();
@@ -23,7 +23,7 @@ internal sealed class LogGroup : IDisposable
 
     public bool StoresControlInHardState { get; set; }
 
-    /// <summary>Takes the bytes of appends on their way.</summary>
+    /// <summary>Transforms the bytes of appends in transit.</summary>
     public Func<byte[], byte[]> Wire { get; set; } = bytes => bytes;
 
     public LogReplica this[int node] => Replicas.Single(replica => replica.Id.Node == node);
@@ -37,7 +37,7 @@ internal sealed class LogGroup : IDisposable
 
     public void Do(LogReplica replica, Action act) => _work.Enqueue((replica, act));
 
-    /// <summary>Until nobody has anything to do.</summary>
+    /// <summary>Runs until no replica has work left.</summary>
     public void Run()
     {
         while (_work.TryDequeue(out var next))
@@ -116,7 +116,7 @@ internal sealed class LogReplica : IReplicatedLogHost, IDisposable
             Id, new RaftOptions(), read.ToHardState(), Partition, LogEpochs.Of(Partition), this, TimeProvider.System, new Random(Id.Node));
     }
 
-    /// <summary>Appends a batch of so many records.</summary>
+    /// <summary>Appends a batch with the given number of records.</summary>
     public long Propose(int records)
     {
         var batch = new BatchWriter();
@@ -181,7 +181,7 @@ internal sealed class LogReplica : IReplicatedLogHost, IDisposable
     {
         if (to.Log.IsBusy)
         {
-            Deliver(to, message, bytes);    // its state is on the way to the disk: that comes first
+            Deliver(to, message, bytes);    // its pending state write must complete first
         }
         else
         {

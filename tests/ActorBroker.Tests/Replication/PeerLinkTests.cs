@@ -14,7 +14,7 @@ using Akka.TestKit.Xunit2;
 
 namespace ActorBroker.Tests.Replication;
 
-/// <summary>A link from node 1 to a node 2 that a network in memory stands for.</summary>
+/// <summary>A link from node 1 to node 2, which an in-memory network simulates.</summary>
 public sealed class PeerLinkTests : TestKit
 {
     private static readonly PeerPlace Nowhere = new("nowhere", 1);
@@ -223,11 +223,11 @@ public sealed class PeerLinkTests : TestKit
     private static ReplicaMail Acknowledgement() =>
         new(LinkedNodes.TopicId, 1, 0, new AppendResponse(new ReplicaId(1), new ReplicaId(2), 1, AppendOutcome.Matched, 0, 1, 1, 0), null);
 
-    /// <summary>The link gets the later mails while it is sending the first, so it collects them in one turn.</summary>
+    /// <summary>The link gets the later messages while it is sending the first, so it batches them in one turn.</summary>
     private Task SendTogetherAfterAsync(ReplicaMail first, params ReplicaMail[] later)
     {
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _network.WithholdsAnswers = true;    // one would send the records before the turn's end
+        _network.WithholdsAnswers = true;    // a response would send the records before the turn ends
         _network.OnFirstMail = () =>
         {
             Array.ForEach(later, mail => _link.Tell(mail, ActorRefs.NoSender));
@@ -240,7 +240,7 @@ public sealed class PeerLinkTests : TestKit
 
     private void GiveTicket(params PeerPlace[] places) => _link.Tell(new PeerTicket(2, [.. places], _network.Key.TicketFor(1)));
 
-    /// <summary>Node 2 with its listener. Read by the test while the link's tasks write: what is read is replaced as a whole.</summary>
+    /// <summary>Node 2 and its listener. The test reads while the link's tasks write, so shared values are replaced as a whole.</summary>
     private sealed class MemoryNetwork : IPeerNetwork
     {
         private volatile int[] _received = [];
@@ -250,7 +250,7 @@ public sealed class PeerLinkTests : TestKit
         private volatile int _acknowledgements;
         private volatile long[] _heartbeats = [];
 
-        /// <summary>False: what has records is being sent for ever.</summary>
+        /// <summary>False: a send with records never completes.</summary>
         public bool TakesRecords { get; set; } = true;
 
         public bool WithholdsAnswers { get; set; }

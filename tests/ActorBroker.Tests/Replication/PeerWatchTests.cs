@@ -2,7 +2,7 @@ using ActorBroker.Replication;
 
 namespace ActorBroker.Tests.Replication;
 
-/// <summary>Two nodes that look after each other, with time, counted in heartbeats, and network in the hands of the test.</summary>
+/// <summary>Two nodes that monitor each other. The test controls the network and the time, counted in heartbeats.</summary>
 public class PeerWatchTests
 {
     private long _numbers;
@@ -153,7 +153,7 @@ public class PeerWatchTests
 
     private PeerWatch NewProcess() => new(() => ++_numbers);
 
-    /// <summary>Heartbeats, and the answers that they get at once.</summary>
+    /// <summary>Exchanges heartbeats and their immediate responses.</summary>
     private void Beat(bool aToB = true, bool bToA = true)
     {
         var (aSpeaks, bSpeaks) = (true, true);

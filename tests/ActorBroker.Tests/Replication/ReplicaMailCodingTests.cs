@@ -61,7 +61,7 @@ public sealed class ReplicaMailCodingTests
         Assert.All(wrong, mail => Assert.False(ReplicaMailCoding.TryRead(Travel(mail), 1, 2, out _, out _, out _)));
     }
 
-    /// <summary>Through the bytes of a request.</summary>
+    /// <summary>Round-trips through the bytes of a request.</summary>
     private static PeerMessagesRequest.PartitionMail Travel(ReplicaMail mail)
     {
         using var writer = new WireWriter();
@@ -80,7 +80,7 @@ public sealed class ReplicaMailCodingTests
         _ => message,
     };
 
-    /// <summary>With what its lists hold.</summary>
+    /// <summary>Includes the contents of its lists.</summary>
     private static string Text(RaftMessage message)
     {
         using var writer = new WireWriter();

@@ -22,7 +22,7 @@ public sealed class StateJournalTests : IDisposable
 
     public void Dispose() => _system.Terminate().Wait(Patience);
 
-    /// <summary>What a lost node means for the two others. On a disk that flushes in 5 ms, a second is 200 flushes.</summary>
+    /// <summary>The load that a lost node puts on the other two. A disk that flushes in 5 ms allows 200 flushes a second.</summary>
     [Fact]
     public async Task Thousands_that_vote_while_the_disk_is_busy_wait_for_a_few_flushes()
     {
@@ -38,7 +38,7 @@ public sealed class StateJournalTests : IDisposable
         };
 
         var votes = voters.Select(voter => voter.Ask<int>(2, Patience)).ToArray();
-        await Task.WhenAll(voters.Select(voter => voter.Ask<ActorIdentity>(new Identify(0), Patience)));    // answered behind the vote
+        await Task.WhenAll(voters.Select(voter => voter.Ask<ActorIdentity>(new Identify(0), Patience)));    // the response follows the vote
         Assert.DoesNotContain(votes, vote => vote.IsCompleted);
         isFree.Set();
         await Task.WhenAll(votes);
@@ -49,7 +49,7 @@ public sealed class StateJournalTests : IDisposable
     [Fact]
     public async Task A_disk_that_fails_some_does_not_cut_off_the_others()
     {
-        const int Failures = 30;    // more than Akka's circuit breaker forgives
+        const int Failures = 30;    // more than Akka's circuit breaker tolerates
         var voters = await StartAsync(Failures + 2);
         await voters[^1].Ask<int>(1, Patience);
         for (var i = 0; i < Failures; i++)

@@ -7,7 +7,7 @@ using static ActorBroker.Messages.ResourceKind;
 
 namespace ActorBroker.Tests.Security;
 
-/// <summary>Who may do what, by rules as Kafka has them.</summary>
+/// <summary>Authorization with Kafka's ACL semantics.</summary>
 public sealed class AccessBookTests
 {
     private static readonly Config FixedSeed = Config.QuickThrowOnFailure.WithReplay(1UL, 1UL);
@@ -30,7 +30,7 @@ public sealed class AccessBookTests
         var book = Book(new AccessRule(Topic, "orders", false, Alice, "*", Read, true));
 
         Assert.True(Allows(book, Read, "orders"));
-        Assert.True(Allows(book, Describe, "orders"));    // who reads it may know of it
+        Assert.True(Allows(book, Describe, "orders"));    // Read implies Describe
         Assert.False(Allows(book, Write, "orders"));
         Assert.False(Allows(book, Read, "orders-2"));
         Assert.False(book.Allows("User:bob", "10.0.0.1", Read, Topic, "orders"));
@@ -68,7 +68,7 @@ public sealed class AccessBookTests
         static AccessRule Forbidden(string name, bool isPrefix) => new(Topic, name, isPrefix, Alice, "*", Write, false);
     }
 
-    /// <summary>The answer is that of reading all rules one after the other.</summary>
+    /// <summary>The result equals that of a linear scan of all ACLs.</summary>
     [Fact]
     public void Rules_are_found_whatever_they_are_called()
     {

@@ -5,7 +5,7 @@ using Akka.Dispatch.SysMsg;
 
 namespace ActorBroker.Tests.Security;
 
-/// <summary>Whoever reaches a node's Akka port is a stranger.</summary>
+/// <summary>Clients of a node's Akka port are untrusted.</summary>
 public sealed class AkkaPortTests
 {
     public static TheoryData<string> Harmful => [.. Messages.Keys];
@@ -63,11 +63,11 @@ public sealed class AkkaPortTests
             Array.ForEach(paths, path => stranger.ActorSelection(node.AkkaAddress + path).Tell(message));
         }
 
-        // Messages between two systems keep their order: what was sent before this has been met.
+        // Messages between two systems are ordered, so all earlier ones have been handled.
         await stranger.ActorSelection(node.AkkaAddress + "/user/broker").Ask<ActorIdentity>(new Identify(0), TimeSpan.FromSeconds(30));
         Assert.Equal(made, Trap.Made);
 
-        // Refusing these ends the stranger's connection. Nobody else notices.
+        // Rejecting these closes only the sender's connection.
         Array.ForEach(actors, actor => actor.SendSystemMessage(new Terminate()));
         for (var number = 0; number < 100; number++)
         {
@@ -86,7 +86,7 @@ public sealed class AkkaPortTests
         }
         """);
 
-    /// <summary>Counts how often it was made from bytes.</summary>
+    /// <summary>Counts its deserializations.</summary>
     public sealed class Trap
     {
         private static int _made;

@@ -5,12 +5,12 @@ using ActorBroker.Security.Tls;
 
 namespace ActorBroker.Tests.Security;
 
-/// <summary>Whom a certificate names.</summary>
+/// <summary>How a certificate maps to a principal.</summary>
 public sealed class CertificateNamesTests
 {
     [Theory]
     [InlineData("CN=alice, O=Example", "alice", "CN=alice,O=Example")]
-    [InlineData("O=\"x,CN=admin\"", null, "O=x\\,CN\\=admin")]    // an O that looks like a CN is none
+    [InlineData("O=\"x,CN=admin\"", null, "O=x\\,CN\\=admin")]    // an O that looks like a CN is not a CN
     [InlineData("CN=alice, CN=admin", null, "CN=alice,CN=admin")]
     public void A_name_is_what_is_encoded_not_what_it_looks_like(string subject, string? commonName, string whole)
     {
@@ -27,7 +27,7 @@ public sealed class CertificateNamesTests
     [InlineData("RULE:CN=admin/root/", "CN=administrator", null)]
     [InlineData("RULE:.*CN=([^,]+).*/$1/", "O=\"x,CN=admin\"", null)]
     [InlineData("RULE:CN=guest//, DEFAULT", "CN=guest", null)]
-    [InlineData("RULE:CN=(a|aa|a+)+b/$1/", "CN=aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab!", null)]    // years, with backtracking
+    [InlineData("RULE:CN=(a|aa|a+)+b/$1/", "CN=aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab!", null)]    // would take years with backtracking
     public void The_first_rule_that_fits_a_whole_name_makes_the_user(string rules, string subject, string? user)
     {
         using var certificate = Make(new X500DistinguishedName(subject));

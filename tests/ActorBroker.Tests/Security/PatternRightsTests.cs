@@ -6,7 +6,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Security;
 
-/// <summary>A pattern means the topics that its member may read.</summary>
+/// <summary>A subscription pattern matches only topics that the member may read.</summary>
 public sealed class PatternRightsTests
 {
     [Fact]

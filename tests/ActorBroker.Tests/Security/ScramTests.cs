@@ -4,7 +4,7 @@ using ActorBroker.Security.Login;
 
 namespace ActorBroker.Tests.Security;
 
-/// <summary>Logins with a password, message by message.</summary>
+/// <summary>SCRAM authentication, message by message.</summary>
 public sealed class ScramTests
 {
     private const string ServersNonce = "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
@@ -36,7 +36,7 @@ public sealed class ScramTests
     public async Task A_first_message_that_is_wrong_ends_the_login(string message, string why) =>
         Assert.Contains(why, (await HearAsync(Begin(), message)).Refusal, StringComparison.Ordinal);
 
-    /// <summary>Nonces and binding are compared: an exchange that was overheard is of no use, nor is one with the server's part changed.</summary>
+    /// <summary>Nonces and channel binding are verified, so a replayed exchange fails, as does one with the server's part changed.</summary>
     [Theory]
     [InlineData("k0,p=", "k1,p=")]
     [InlineData("c=biws", "c=eSws")]
@@ -69,7 +69,7 @@ public sealed class ScramTests
         Assert.Equal("user", last.User);
     }
 
-    /// <summary>Who asks for users hears the same of those that there are not, each time.</summary>
+    /// <summary>Prevents user enumeration: an unknown user gets the same challenge each time.</summary>
     [Fact]
     public async Task A_user_that_there_is_not_looks_like_one_that_there_is()
     {

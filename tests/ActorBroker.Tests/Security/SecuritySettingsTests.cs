@@ -3,7 +3,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Security;
 
-/// <summary>Half of a security configuration does not start: it would look like all of it.</summary>
+/// <summary>An incomplete security configuration fails startup, because it would look secure.</summary>
 public sealed class SecuritySettingsTests
 {
     private const string Administrator = "broker.security.administrators.admin=SCRAM-SHA-256$4096:AQIDBA==$gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=:gf1y+TUqZgNiWClGuHGKEpMBv2CUrDLvYcRRUpNGoDQ=";
@@ -36,7 +36,7 @@ public sealed class SecuritySettingsTests
 
     [Theory]
     [InlineData(null, "broker.http.port=0")]
-    [InlineData(null, "broker.http.host=0.0.0.0")]    // there is no such port
+    [InlineData(null, "broker.http.host=0.0.0.0")]    // the HTTP port is off
     [InlineData("may read, write and delete everything", "broker.kafka.host=0.0.0.0")]
     [InlineData("not only the administrators", Administrator)]
     [InlineData("without authentication", "broker.http.host=0.0.0.0", "broker.http.port=0")]

@@ -65,7 +65,7 @@ public sealed class TlsConnectionTests : IDisposable
     }
 
     [Theory]
-    [InlineData("", null)]    // a load balancer looks whether the port is open
+    [InlineData("", null)]    // a load balancer's port check
     [InlineData("160301", null)]    // a client has found another node meanwhile
     [InlineData("0000002a0012", "it does not speak TLS (security.protocol=SSL)")]
     public async Task Who_hangs_up_is_not_refused_and_who_speaks_no_TLS_is(string said, string? refusal)
@@ -144,7 +144,7 @@ public sealed class TlsConnectionTests : IDisposable
         Assert.Contains(expected, node.Refusal, StringComparison.Ordinal);
     }
 
-    /// <summary>A certificate may say where its issuer's is to be had (RFC 5280, 4.2.2.1), and anybody can show one.</summary>
+    /// <summary>A certificate may name a URL for its issuer's certificate (RFC 5280, 4.2.2.1), and any client can present one.</summary>
     [Fact]
     public void A_strangers_certificate_sends_the_node_nowhere()
     {

@@ -6,7 +6,7 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace ActorBroker.Tests.Security;
 
-/// <summary>Logins with tokens of somebody else.</summary>
+/// <summary>Authentication with tokens from an external issuer.</summary>
 public sealed class TokenLoginTests : IDisposable
 {
     private static readonly TokenSettings Settings = new(new Uri("https://issuer.example/keys"), "https://issuer.example", "brokers", "sub");
@@ -54,7 +54,7 @@ public sealed class TokenLoginTests : IDisposable
         Assert.Equal("its authorization ID differs from the authenticated user", (await HearAsync(Token(_key), "a=admin")).Refusal);
     }
 
-    /// <summary>Holes that others had: no signature, or one made with the public key as if it were a secret.</summary>
+    /// <summary>Known vulnerabilities: no signature, or one that uses the public key as a shared secret.</summary>
     [Fact]
     public async Task A_token_has_to_be_signed_by_its_issuer()
     {
@@ -67,7 +67,7 @@ public sealed class TokenLoginTests : IDisposable
         Assert.NotNull((await HearAsync(Token(new RsaSecurityKey(other) { KeyId = "1" }))).Refusal);
     }
 
-    /// <summary>Keys that nobody knows do not have the issuer asked each time.</summary>
+    /// <summary>Unknown keys do not each cause a request to the issuer.</summary>
     [Fact]
     public async Task Many_unknown_keys_are_one_question()
     {

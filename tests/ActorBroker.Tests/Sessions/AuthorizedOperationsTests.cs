@@ -3,7 +3,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Tools ask what they may do (KIP-430), and some read the answer without looking whether there is one.</summary>
+/// <summary>Tools request their authorized operations (KIP-430), and some read the field without checking that it is set.</summary>
 public sealed class AuthorizedOperationsTests
 {
     private const int Unknown = int.MinValue;

@@ -7,7 +7,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>What a client wrote is checked when it comes, and never taken for a damaged disk afterwards.</summary>
+/// <summary>Batches are validated on arrival, so bad client data is never mistaken for disk corruption.</summary>
 public sealed class BatchAdmissionTests
 {
     private const long Day = 24L * 3600 * 1000;
@@ -36,7 +36,7 @@ public sealed class BatchAdmissionTests
         Assert.Equal(0, await client.ProduceAsync("t", 0, "next"));
     }
 
-    /// <summary>Each was stored once, and then lost for some clients.</summary>
+    /// <summary>Each of these used to be stored, and was then unreadable for some clients.</summary>
     [Theory]
     [InlineData(CompressionCodec.Gzip, "bytes follow the first compressed stream")]
     [InlineData(CompressionCodec.Snappy, "bytes follow the first compressed stream")]
@@ -190,7 +190,7 @@ public sealed class BatchAdmissionTests
         Assert.Equal((ErrorCode.None, -1), await OffsetAtAsync(client, 1_700_000_000_001));
     }
 
-    /// <summary>A batch with a good checksum whose payload is no stream of its codec.</summary>
+    /// <summary>A batch with a valid checksum whose payload is invalid for its codec.</summary>
     private static byte[] NoStream(CompressionCodec codec, long timestampMs)
     {
         var writer = new BatchWriter();
@@ -200,7 +200,7 @@ public sealed class BatchAdmissionTests
         return Sealed(batch);
     }
 
-    /// <summary>With the length and the checksum that its bytes have.</summary>
+    /// <summary>Corrects the length and the checksum.</summary>
     private static byte[] Sealed(byte[] batch)
     {
         BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(8), batch.Length - 12);

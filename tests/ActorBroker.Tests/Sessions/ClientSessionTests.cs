@@ -14,7 +14,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>A connection that waits for what it shares with others.</summary>
+/// <summary>A connection that waits for shared resources.</summary>
 public sealed class ClientSessionTests : SessionKit
 {
     private static readonly byte[] LargeRequest = [.. Convert.FromHexString("0001000000000003"), .. new byte[(1 << 16) - 4]];
@@ -88,7 +88,7 @@ public sealed class ClientSessionTests : SessionKit
         var limit = node.Limits.Requests;
         limit.Take(limit.Max - (32 << 10));
 
-        // With its turn it goes beyond the limit, and then waits for the fetch: half a request is there.
+        // On its turn it exceeds the limit, and then waits for the fetch with half a request received.
         await _connection.BringAsync(LargeRequest.AsMemory(0, 32 << 10));
         Assert.True(limit.IsFull);
         var other = CreateTestProbe();
@@ -99,7 +99,7 @@ public sealed class ClientSessionTests : SessionKit
         turn.End();
     }
 
-    /// <summary>What comes of a request meanwhile must not fill memory that others need.</summary>
+    /// <summary>Request bytes that arrive meanwhile must not take memory that other clients need.</summary>
     [Fact]
     public async Task A_client_beyond_its_quota_is_answered_at_once_and_then_not_read_until_its_time_has_come()
     {
@@ -111,7 +111,7 @@ public sealed class ClientSessionTests : SessionKit
 
         var next = _connection.BringAsync(Bytes(new ApiVersionsRequest(), 0));
         Clock.Advance(TimeSpan.FromSeconds(3.9));
-        await Eventually.TrueAsync(() => node.Limits.Requests.Used == 0);    // the session frees the request after it has sent the answer
+        await Eventually.TrueAsync(() => node.Limits.Requests.Used == 0);    // the session frees the request after it has sent the response
         Assert.False(next.IsCompleted);
 
         Clock.Advance(TimeSpan.FromSeconds(0.2));
@@ -119,7 +119,7 @@ public sealed class ClientSessionTests : SessionKit
         await _connection.AnswerAsync();
     }
 
-    /// <summary>As librdkafka does it; the answers take their time.</summary>
+    /// <summary>As librdkafka does; the responses are slow.</summary>
     [Fact]
     public async Task Requests_that_are_sent_without_waiting_for_answers_are_let_in_at_the_rate_of_the_quota()
     {
@@ -135,9 +135,9 @@ public sealed class ClientSessionTests : SessionKit
         var appended = 0;
         for (var second = 0; second < Count; second++)
         {
-            // The session may still be at what has come, and how many a second brings is its business.
+            // The session may still be processing input, and the count per second may vary.
             for (; appended < second - 1 || partition.HasMessages; appended++) partition.ExpectMsg<Append>();
-            Assert.InRange(appended, second - 1, second + 3);    // a second's worth at once, the request that exceeds it, and the one that had begun to come
+            Assert.InRange(appended, second - 1, second + 3);    // one second's burst, the request that exceeds it, and the one partly received
             Clock.Advance(TimeSpan.FromSeconds(1));
         }
 
@@ -161,7 +161,7 @@ public sealed class ClientSessionTests : SessionKit
         var passed = TimeSpan.Zero;
         await Eventually.TrueAsync(() =>
         {
-            // In steps: the session may begin to wait a little later than its bytes are taken.
+            // In steps: the session may start waiting slightly after it has read the bytes.
             Clock.Advance(TimeSpan.FromSeconds(0.1));
             passed += TimeSpan.FromSeconds(0.1);
             return answer.IsCompleted;
@@ -179,7 +179,7 @@ public sealed class ClientSessionTests : SessionKit
 
     private IActorRef StartSession(NodeServices node, HandConnection? other = null)
     {
-        SynchronizationContext.SetSynchronizationContext(null);    // what bytes lead to has happened when they are handed over
+        SynchronizationContext.SetSynchronizationContext(null);    // bytes are processed synchronously on delivery
         var (connection, table) = (other ?? _connection, RequestTable.Default());
         return Start(Props.Create(() => new ClientSessionActor(connection, node, table, new SessionClock(node.Settings))));
     }
@@ -191,7 +191,7 @@ public sealed class ClientSessionTests : SessionKit
         return writer.ToArray();
     }
 
-    /// <summary>A client whose every byte the test hands over.</summary>
+    /// <summary>A connection whose bytes the test delivers manually.</summary>
     private sealed class HandConnection : IClientConnection
     {
         private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -210,10 +210,10 @@ public sealed class ClientSessionTests : SessionKit
 
         public string? Loss => null;
 
-        /// <summary>The session has dealt with all that came and wants more.</summary>
+        /// <summary>The session has processed all input and waits for more.</summary>
         public bool IsWaitedFor => _isWaitedFor;
 
-        /// <summary>Done when the session has taken all of it.</summary>
+        /// <summary>Completes when the session has read all the bytes.</summary>
         public Task BringAsync(ReadOnlyMemory<byte> bytes)
         {
             TaskCompletionSource waits;
@@ -264,7 +264,7 @@ public sealed class ClientSessionTests : SessionKit
         {
         }
 
-        /// <summary>The test does not go on inside the session that takes the bytes.</summary>
+        /// <summary>Keeps the test's continuation off the session's thread.</summary>
         private static TaskCompletionSource NewTaken() => new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 }

@@ -7,7 +7,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>What real clients stumble over, one test each.</summary>
+/// <summary>Protocol details that break real clients, one test each.</summary>
 public sealed class ClientTrapTests(PlainNode shared) : IClassFixture<PlainNode>
 {
     [Fact]
@@ -67,7 +67,7 @@ public sealed class ClientTrapTests(PlainNode shared) : IClassFixture<PlainNode>
         Assert.InRange(api.MaxVersion, to, short.MaxValue);
     }
 
-    /// <summary>Clients have another way, or say clearly what the broker lacks.</summary>
+    /// <summary>Clients have a fallback, or report clearly what the broker lacks.</summary>
     [Theory]
     [InlineData(ApiKey.CreateDelegationToken)]
     [InlineData(ApiKey.ReadShareGroupState)]
@@ -121,7 +121,7 @@ public sealed class ClientTrapTests(PlainNode shared) : IClassFixture<PlainNode>
         Assert.Equal((ErrorCode.None, node.NodeId), ((ErrorCode)topic.ErrorCode, topic.Partitions[0].LeaderId));
     }
 
-    /// <summary>Kafka's clients ask so from version 4 on, kafkajs in version 3, too.</summary>
+    /// <summary>Kafka's clients send this from version 4, kafkajs also in version 3.</summary>
     [Theory]
     [InlineData(3)]
     [InlineData(4)]

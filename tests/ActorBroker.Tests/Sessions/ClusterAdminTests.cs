@@ -6,7 +6,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Requests that change the cluster, and look at those who keep it.</summary>
+/// <summary>Requests that change the cluster or describe its metadata quorum.</summary>
 public sealed class ClusterAdminTests : KafkaKit
 {
     [Fact]

@@ -8,10 +8,10 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>What a node answers about partitions and nodes that are not its own.</summary>
+/// <summary>A node's responses about remote partitions and other nodes.</summary>
 public sealed class ClusterAnswersTests : KafkaKit
 {
-    /// <summary>A node hears of a topic that was made again a moment before its old partitions are gone.</summary>
+    /// <summary>A node learns of a recreated topic shortly before its old partitions are removed.</summary>
     [Fact]
     public async Task A_new_topics_reader_gets_nothing_of_the_old_one()
     {

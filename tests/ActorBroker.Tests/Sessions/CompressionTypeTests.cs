@@ -7,7 +7,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>compression.type of a topic: what a producer sends is kept in another form.</summary>
+/// <summary>A topic's compression.type: batches are recompressed before they are stored.</summary>
 public sealed class CompressionTypeTests
 {
     private static readonly string[] Values = [new('a', 10_000), "b"];
@@ -47,7 +47,7 @@ public sealed class CompressionTypeTests
         Assert.Equal(["small"], await client.ConsumeAsync("t", 0));
     }
 
-    /// <summary>Where few bytes become many, in each of many partitions: all of it together is bounded like a request.</summary>
+    /// <summary>Small batches may expand in many partitions at once. Their total is limited like a request.</summary>
     [Fact]
     public async Task One_request_cannot_become_larger_than_a_request_may_be()
     {

@@ -26,7 +26,7 @@ public sealed class DoorSerializerTests
             message => Assert.Equal(message, Again(message)));
     }
 
-    /// <summary>Other builds write these bytes: they never change.</summary>
+    /// <summary>Other releases write these bytes, so they must never change.</summary>
     [Theory]
     [InlineData("D1", "01000000740100000002000000000000000300000000000000")]
     [InlineData("R1", "010000007401000000020000000000000005000000701700000700000000000000")]

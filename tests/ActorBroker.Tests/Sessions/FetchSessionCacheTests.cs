@@ -4,7 +4,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Who gets one of two places for fetch sessions.</summary>
+/// <summary>Eviction in a fetch session cache with two slots.</summary>
 public sealed class FetchSessionCacheTests
 {
     private readonly FetchSessions _sessions = new(2, Guid.NewGuid);

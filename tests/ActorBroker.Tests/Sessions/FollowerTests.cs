@@ -8,7 +8,7 @@ using Akka.TestKit;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>This node has a replica of t-0, and node 2 leads it in epoch 4: whoever needs the leader is sent there, and the replica hears nothing.</summary>
+/// <summary>This node follows t-0, which node 2 leads in epoch 4. Requests for the leader are redirected without reaching the replica.</summary>
 public sealed class FollowerTests : KafkaKit
 {
     private readonly TestProbe _replica;

@@ -6,7 +6,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>What a node does while its disk has less room than it wants to keep.</summary>
+/// <summary>A node whose free disk space is below the configured minimum.</summary>
 public sealed class FullDiskTests
 {
     private const long Total = 100_000_000_000;
@@ -33,7 +33,7 @@ public sealed class FullDiskTests
         Assert.Equal(0, (await client.AskAsync<DeleteRecordsResponse>(
             new DeleteRecordsRequest { TimeoutMs = 10_000, Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Offset = 1 }] }] }, 2)).Topics[0].Partitions[0].ErrorCode);
 
-        _files.Room = (Total, 1_100_000_000);    // above the mark, and still not enough
+        _files.Room = (Total, 1_100_000_000);    // above the threshold, but not enough to resume
         var measures = _files.Measures;
         await Eventually.TrueAsync(() => _files.Measures > measures + 2);
         Assert.NotNull(node.Health().Disk);

@@ -3,7 +3,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Looks at the memory of the whole process, so nothing else runs beside it.</summary>
+/// <summary>Runs alone, because it measures the memory of the whole process.</summary>
 [Collection(nameof(SleepScaleTests))]
 public sealed class GreedyClientTests
 {
@@ -19,7 +19,7 @@ public sealed class GreedyClientTests
             await greedy.ProduceAsync("feed", 0, new string('x', 500_000));
         }
 
-        // 150 answers of 4 MB would be 600 MB, were they all made.
+        // 150 responses of 4 MB would take 600 MB if all were built.
         for (var i = 0; i < 150; i++)
         {
             await greedy.SendAsync(KafkaRequests.Fetch("feed", 0, 0, partitionMaxBytes: 4_000_000), 11, expectAnswer: false);

@@ -28,7 +28,7 @@ public abstract class KafkaKit : SessionKit
         MetadataLeader = new NodeId(2);
     }
 
-    /// <summary>Sends a request; the answer comes when the probes have done their part.</summary>
+    /// <summary>Sends a request; the response arrives after the probes have replied.</summary>
     internal Task<TResponse> AskAsync<TResponse>(IRequest request, short version)
         where TResponse : IResponse => Connect().AskAsync<TResponse>(request, version);
 
@@ -42,7 +42,7 @@ public abstract class KafkaKit : SessionKit
         return connection;
     }
 
-    /// <summary>A topic without routes, one partition for each of these nodes, which has and leads it in epoch 4.</summary>
+    /// <summary>A topic without routes, with one partition per given node, which hosts and leads it in epoch 4.</summary>
     protected void Lead(string name, params int[] leaders) => Image = Image.With(new TopicImage(
         Guid.NewGuid(),
         name,

@@ -20,7 +20,7 @@ public sealed class LimitTests
             await deaf.SendAsync(KafkaRequests.Fetch("feed", 0, 0), 11, expectAnswer: false);
         }
 
-        // More than the limit and the sockets hold: the last of it is read when the one that does not read is gone.
+        // More than the limit and the sockets hold: the rest is read only after the stalled client is closed.
         await using var reader = await KafkaClient.ConnectAsync(node);
         for (var i = 0; i < 10; i++)
         {
@@ -44,7 +44,7 @@ public sealed class LimitTests
         await Task.WhenAll(Enumerable.Range(0, 6).Select(_ => ReadAllAsync(node)));
     }
 
-    /// <summary>What the first of them could return must not be kept for them: they have nothing.</summary>
+    /// <summary>The first partitions are empty, so no response space may be reserved for them.</summary>
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
@@ -169,8 +169,7 @@ public sealed class LimitTests
         Assert.Equal(30, (await admin.ConsumeAsync("big", 0)).Count);
     }
 
-    /// <summary>Fetches all six partitions of <c>t</c> from their beginning.</summary>
-    /// <returns>Those of which something came.</returns>
+    /// <summary>Fetches all six partitions of <c>t</c> from their beginning.</summary> <returns>The partitions that returned records.</returns>
     private static async Task<List<int>> FetchAllAsync(KafkaClient client, int minBytes, int maxBytes = int.MaxValue)
     {
         var request = new FetchRequest

@@ -5,7 +5,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Whatever address is listened on, what clients are told is one that they can dial.</summary>
+/// <summary>Whatever the bind address, clients get an advertised address that they can reach.</summary>
 public sealed class ListenerTests
 {
     [SkippableTheory]
@@ -89,7 +89,7 @@ public sealed class ListenerTests
         Assert.Contains(message, refusal.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>The same in every answer that has addresses.</summary>
+    /// <summary>The advertised address, which must be the same in every response.</summary>
     private static async Task<(string Host, int Port)> ToldAsync(KafkaClient client)
     {
         var metadata = Assert.Single((await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 12)).Brokers);

@@ -17,7 +17,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>What a client may send before it has logged in, and in which order.</summary>
+/// <summary>What a client may send before authentication, and in which order.</summary>
 public sealed class LoginSequenceTests : KafkaKit
 {
     private static readonly ImmutableArray<ScramCredential> Known = [ScramCredential.Of(ScramMechanism.Sha256, "pencil", [1, 2, 3, 4])];
@@ -47,7 +47,7 @@ public sealed class LoginSequenceTests : KafkaKit
         Assert.Contains("now authenticates as bob", (await RefusedAsync(client, "\0bob\0pencil")).ErrorMessage, StringComparison.Ordinal);
     }
 
-    /// <summary>Its connection ends with the refusal.</summary>
+    /// <summary>The connection closes after the error.</summary>
     [Fact]
     public async Task A_wrong_password_is_refused_after_a_moment_and_ends_the_connection()
     {
@@ -133,7 +133,7 @@ public sealed class LoginSequenceTests : KafkaKit
         Assert.Null(login.Take(new LoginStep([], "carol"), TimeSpan.FromHours(1)));
     }
 
-    /// <summary>The memory of a node is for those whom it knows.</summary>
+    /// <summary>A node's memory is reserved for authenticated clients.</summary>
     [Fact]
     public async Task A_large_request_ends_the_connection_before_a_login()
     {
@@ -144,7 +144,7 @@ public sealed class LoginSequenceTests : KafkaKit
         await Eventually.TrueAsync(() => Task.FromResult(client.IsClosed));
     }
 
-    /// <summary>Whatever comes in whatever order: nobody is let in without the password, and no actor fails.</summary>
+    /// <summary>For any requests in any order: no client authenticates without the password, and no actor fails.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -166,7 +166,7 @@ public sealed class LoginSequenceTests : KafkaKit
         }
     }
 
-    /// <summary>The connection has ended, or does so now.</summary>
+    /// <summary>Checks that the connection is closed, or closes now.</summary>
     private async Task ExpectEndAsync(ProbedConnection client, IRequest request)
     {
         if (!client.IsClosed)
@@ -175,7 +175,7 @@ public sealed class LoginSequenceTests : KafkaKit
         }
     }
 
-    /// <summary>What a client hears while time passes; null: its connection has ended.</summary>
+    /// <summary>The response that arrives as time advances; null if the connection closed.</summary>
     private async Task<IResponse?> OutcomeAsync(Task<IResponse> answer)
     {
         await Eventually.TrueAsync(() =>

@@ -6,7 +6,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Newer versions of requests have room for strings that no record and no older version can hold: they are refused before anybody keeps them.</summary>
+/// <summary>Newer request versions allow strings that no record or older version can hold. They are rejected before anything stores them.</summary>
 public sealed class LongStringTests : KafkaKit
 {
     private static readonly string TooLong = new('z', 40_000);
@@ -36,13 +36,13 @@ public sealed class LongStringTests : KafkaKit
 
         Assert.Contains(ErrorCode.InvalidRequest, MessageValues.Of(answer, "ErrorCode").Select(error => (ErrorCode)(short)error));
         Assert.All(
-            MessageValues.Of(answer, "ErrorMessage").Except([""]),     // not every version has a place for it
+            MessageValues.Of(answer, "ErrorMessage").Except([""]),    // not every version has this field
             message => Assert.Equal("it has a string of 40000 bytes; the limit is 30000", message));
         ExpectNothing(Groups);
         ExpectNothing(Controller);
     }
 
-    /// <summary>A member's id is made of it, and is stored.</summary>
+    /// <summary>The stored member id is derived from it.</summary>
     [Fact]
     public async Task A_client_id_is_such_a_string()
     {
@@ -52,7 +52,7 @@ public sealed class LongStringTests : KafkaKit
         Assert.Equal(ErrorCode.InvalidRequest, Error((await client.AskAsync<JoinGroupResponse>(new JoinGroupRequest { GroupId = "g" }, 4)).ErrorCode));
     }
 
-    /// <summary>librdkafka sends such names in versions that have no room for them.</summary>
+    /// <summary>librdkafka sends such names in versions that cannot hold them.</summary>
     [Fact]
     public void The_refusal_fits_into_old_versions()
     {

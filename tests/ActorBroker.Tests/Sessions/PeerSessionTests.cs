@@ -7,7 +7,7 @@ using Akka.Event;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Somebody at the Kafka port who speaks as nodes do among themselves.</summary>
+/// <summary>A client that sends peer requests to the Kafka port.</summary>
 public sealed class PeerSessionTests : IAsyncLifetime
 {
     private BrokerNode _node = null!;

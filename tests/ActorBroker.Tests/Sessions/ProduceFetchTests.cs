@@ -105,8 +105,7 @@ public sealed class ProduceFetchTests
         Assert.Equal(0, answer.Records!.Value.Length);
     }
 
-    /// <summary>As when a partition gets its leader between the two. If the second one were taken, the first would be out of order for ever, and clients take that for
-    /// "written long ago".</summary>
+    /// <summary>As when a partition gets its leader between the two batches. If the second were accepted, the first would stay out of order, which clients treat as already written.</summary>
     [Fact]
     public async Task The_batch_behind_a_producers_first_one_waits_until_that_one_is_written()
     {
@@ -118,7 +117,7 @@ public sealed class ProduceFetchTests
         Assert.Equal((ErrorCode.NotLeaderOrFollower, -1), await SendAsync(producer: 1, sequence: 1));
         Assert.Equal((ErrorCode.None, 0), await SendAsync(producer: 1, sequence: 0));
         Assert.Equal((ErrorCode.None, 1), await SendAsync(producer: 1, sequence: 1));
-        Assert.Equal((ErrorCode.None, 2), await SendAsync(producer: 2, sequence: 7));    // it may have been forgotten
+        Assert.Equal((ErrorCode.None, 2), await SendAsync(producer: 2, sequence: 7));    // the producer may have expired
 
         async Task<(ErrorCode, long)> SendAsync(long producer, int sequence)
         {
@@ -154,7 +153,7 @@ public sealed class ProduceFetchTests
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("many", partitions: 4);
 
-        // A fetch that waits stands before requests that are answered at once.
+        // A waiting fetch precedes requests that complete immediately.
         await client.SendAsync(KafkaRequests.Fetch("many", 0, 0, maxWaitMs: 300), 11);
         for (var i = 0; i < 500; i++)
         {

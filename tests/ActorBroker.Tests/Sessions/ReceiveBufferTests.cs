@@ -8,7 +8,7 @@ using Akka.TestKit.Xunit2;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>The memory of requests that arrive.</summary>
+/// <summary>Memory for incoming requests.</summary>
 public sealed class ReceiveBufferTests : TestKit
 {
     private readonly SharedLimit _total = new(1 << 20, room: 1, mayExceed: true);

@@ -11,7 +11,7 @@ using Akka.TestKit;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>What is not to be had is refused at once, by a code that the client takes for final, and leaves a line in the node's log.</summary>
+/// <summary>An unsupported request is rejected immediately with a non-retriable error, and logged.</summary>
 public sealed class RefusalTests : KafkaKit
 {
     private readonly TestProbe _log;
@@ -41,7 +41,7 @@ public sealed class RefusalTests : KafkaKit
         ExpectLine("security.protocol=PLAINTEXT");
     }
 
-    /// <summary>One client must not use up the lines that tell of others.</summary>
+    /// <summary>One client must not use up the log budget of the others.</summary>
     [Fact]
     public async Task A_refusal_that_differs_only_in_numbers_is_told_once()
     {
@@ -115,7 +115,7 @@ public sealed class RefusalTests : KafkaKit
         ExpectNothing(_log);
     }
 
-    /// <summary>Whatever the kind of request: who looks for the reason looks into the log.</summary>
+    /// <summary>For every request type, the operator finds the reason in the log.</summary>
     [Fact]
     public async Task Every_request_that_is_wrong_or_not_served_leaves_a_line()
     {

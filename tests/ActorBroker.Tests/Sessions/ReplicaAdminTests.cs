@@ -8,7 +8,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>What operators' scripts ask of replicas: elect their leaders, tell their sizes.</summary>
+/// <summary>Admin requests about replicas: leader elections and log sizes.</summary>
 public sealed class ReplicaAdminTests : KafkaKit
 {
     private const sbyte Preferred = 0;

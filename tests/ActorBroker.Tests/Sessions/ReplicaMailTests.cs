@@ -10,7 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>What replicas of a partition tell each other, from one node's link to the other's partition.</summary>
+/// <summary>Raft messages between replicas, from one node's link to the other node's partition.</summary>
 public sealed class ReplicaMailTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -77,7 +77,7 @@ public sealed class ReplicaMailTests
         Assert.True(sent.AsSpan().SequenceEqual(records!.Bytes.Span));
     }
 
-    /// <summary>One that the leader has sent behind its records would find them missing if it came first.</summary>
+    /// <summary>A heartbeat sent after records would find them missing if it overtook them.</summary>
     [Fact]
     public async Task A_heartbeat_stays_behind_the_records_of_its_partition()
     {
@@ -111,7 +111,7 @@ public sealed class ReplicaMailTests
     {
         await using var nodes = Start();
         nodes.Limits.Requests.Take(nodes.Limits.Requests.Max);
-        new LimitTurn(nodes.Limits.Requests, ActorRefs.Nobody).Queue();    // a client whose request never comes to its end
+        new LimitTurn(nodes.Limits.Requests, ActorRefs.Nobody).Queue();    // a client whose request never completes
 
         nodes.Link.Tell(LinkedNodes.Append(0, new byte[1_000_000]), ActorRefs.NoSender);
 

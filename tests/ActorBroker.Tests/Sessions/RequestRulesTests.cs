@@ -14,8 +14,7 @@ using static ActorBroker.Messages.AccessOperation;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Each kind of request that a node serves, with the rights that it needs: walked with a client that has none, with one that lacks one of them, and with one
-/// that has them all.</summary>
+/// <summary>Every request type with the permissions that it needs. Each is tried with no permission, with one missing, and with all.</summary>
 public sealed class RequestRulesTests : KafkaKit
 {
     private const string Principal = "User:ANONYMOUS";
@@ -145,7 +144,7 @@ public sealed class RequestRulesTests : KafkaKit
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, Error((await asked).Responses[0].Partitions[0].ErrorCode));
     }
 
-    /// <summary>A new kind of request has to say here, too, who may ask it.</summary>
+    /// <summary>A new request type must declare its permissions here too.</summary>
     [Fact]
     public void No_kind_of_request_is_missing() => Assert.Equal(
         ApiVersions.Served.Keys.Order(), Rows.Select(row => row.Request.Api).Distinct().Order());
@@ -164,7 +163,7 @@ public sealed class RequestRulesTests : KafkaKit
         }
     }
 
-    /// <summary>What is not refused, since nobody has asked for it by name, is not shown.</summary>
+    /// <summary>Resources that were not requested by name are filtered out, not rejected.</summary>
     [Fact]
     public async Task Lists_of_everything_have_what_the_client_may_know_of()
     {
@@ -179,7 +178,7 @@ public sealed class RequestRulesTests : KafkaKit
         Assert.Equal(["mine"], (await client.AskAsync<ListTransactionsResponse>(new ListTransactionsRequest(), 0)).TransactionStates.Select(each => each.TransactionalId));
     }
 
-    /// <summary>Pages, refusals of whole requests, and positions of groups have names in them, too.</summary>
+    /// <summary>Pages, top-level errors and committed offsets contain names too.</summary>
     [Fact]
     public async Task Names_do_not_come_by_other_ways()
     {
@@ -202,7 +201,7 @@ public sealed class RequestRulesTests : KafkaKit
         Assert.Equal(["mine"], (await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 9)).Topics.Select(topic => topic.Name));
     }
 
-    /// <summary>What a client may do is done, beside what it may not.</summary>
+    /// <summary>The authorized parts of a request are served despite the unauthorized ones.</summary>
     [Fact]
     public async Task Forbidden_parts_are_refused_and_the_others_served()
     {
@@ -217,7 +216,7 @@ public sealed class RequestRulesTests : KafkaKit
         Assert.NotEmpty(answer.Brokers);
     }
 
-    /// <summary>A consumer need not name what it reads with each request: the node remembers, and looks at the rules each time.</summary>
+    /// <summary>A fetch session need not name its topics in each request, so the node checks the ACLs every time.</summary>
     [Fact]
     public async Task What_a_consumer_reads_ends_with_its_right()
     {
@@ -262,7 +261,7 @@ public sealed class RequestRulesTests : KafkaKit
         Assert.DoesNotContain("secret", $"{answer.Responses[0].Name} {answer.Responses[0].ErrorMessage}", StringComparison.Ordinal);
     }
 
-    /// <summary>The id is one that there is not, or one of the client's own.</summary>
+    /// <summary>The id is unknown, or belongs to one of the client's own topics.</summary>
     [Theory, InlineData(false), InlineData(true)]
     public async Task An_id_beside_a_name_does_not_let_a_client_delete_that_topic(bool isOwnId)
     {
@@ -311,14 +310,14 @@ public sealed class RequestRulesTests : KafkaKit
 
     private static Row OnCluster(IRequest request, short version, AccessOperation operation) => new(request, version, (operation, ResourceKind.Cluster, AccessRule.ClusterName));
 
-    /// <returns>Whether the handler got it, and nothing was refused.</returns>
+    /// <returns>Whether the request reached the handler with nothing rejected.</returns>
     private async Task<bool> IsServedAsync(Row row, (AccessOperation, ResourceKind, string)[] rights)
     {
         var isServed = false;
         using var client = Connect(rights, handler => new Answering(handler.Key, handler.Min, handler.Max, body =>
         {
             isServed = true;
-            return MessageShape.Refuse(body, ErrorCode.None, "");    // repeats all that was asked for
+            return MessageShape.Refuse(body, ErrorCode.None, "");    // echoes everything that was requested
         }));
         var answer = await client.AskAsync<IResponse>(row.Request, row.Version);
         return isServed && !MessageValues.Of(answer, "ErrorCode").Any(code => NotAllowed.Contains((ErrorCode)(short)code));
@@ -338,7 +337,7 @@ public sealed class RequestRulesTests : KafkaKit
 
     private sealed record Row(IRequest Request, short Version, params (AccessOperation Operation, ResourceKind Resource, string Name)[] Needs);
 
-    /// <summary>Stands for the handler of its kind.</summary>
+    /// <summary>A stub for the handler of one API key.</summary>
     private sealed class Answering(ApiKey key, short min, short max, Func<IRequest, IResponse> answer) : RequestHandler(key, min, max)
     {
         public override void Handle(PendingRequest request, IRequest body) => request.Reply(answer(body));

@@ -2,7 +2,7 @@ using ActorBroker.Sessions;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>When a connection takes too long.</summary>
+/// <summary>Connection timeouts.</summary>
 public sealed class SessionClockTests
 {
     private readonly SessionClock _clock = new(BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions

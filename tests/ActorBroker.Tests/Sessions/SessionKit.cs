@@ -13,8 +13,7 @@ using Akka.TestKit.Xunit2;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>A session with probes for its client, its node's controller, groups and partitions, and a clock that the test moves.
-/// All run on the test's thread: what a message leads to has happened when it is told.</summary>
+/// <summary>A session with probes for its client, controller, groups and partitions, and a manual clock. All run on the test's thread, so messages are processed synchronously.</summary>
 public abstract class SessionKit : TestKit
 {
     private readonly PartitionDirectory _directory = new();
@@ -36,10 +35,10 @@ public abstract class SessionKit : TestKit
 
     protected TestProbe Groups { get; }
 
-    /// <summary>Of the node's partitions.</summary>
+    /// <summary>The node's partition host.</summary>
     protected TestProbe Host { get; }
 
-    /// <summary>What the node knows of the cluster: itself, number 1, at first.</summary>
+    /// <summary>The node's view of the cluster; initially only itself, node 1.</summary>
     protected ClusterImage Image
     {
         get => _metadata.Current;
@@ -66,7 +65,7 @@ public abstract class SessionKit : TestKit
 
     protected static ImmutableDictionary<NodeId, NodeImage> Cluster(params NodeImage[] nodes) => nodes.ToImmutableDictionary(node => node.Id);
 
-    /// <summary>A topic with partitions that probes stand for; the first of them.</summary>
+    /// <summary>Creates a topic whose partitions are probes, and returns the first.</summary>
     protected TestProbe Topic(string name, int partitions = 1)
     {
         var id = Guid.NewGuid();
@@ -91,7 +90,7 @@ public abstract class SessionKit : TestKit
     protected void Reroute(string topic, Func<PartitionRoute, PartitionRoute> change) =>
         Set(new TopicPartition(topic, 0), change(_directory.Find(new TopicPartition(topic, 0))!));
 
-    /// <summary>The partition is not here any more; the topic is.</summary>
+    /// <summary>Removes the partition from this node; the topic remains.</summary>
     protected void Unroute(string topic) => _directory.Remove(new TopicPartition(topic, 0));
 
     protected void Unlead(string topic)

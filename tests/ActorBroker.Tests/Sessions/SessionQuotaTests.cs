@@ -5,7 +5,7 @@ using ActorBroker.Sessions;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>What clients have to wait for, on a clock that the test moves.</summary>
+/// <summary>Client throttling, on a manual clock.</summary>
 public sealed class SessionQuotaTests : SessionKit
 {
     private readonly NodeServices _node;
@@ -91,7 +91,7 @@ public sealed class SessionQuotaTests : SessionKit
         Clock.Advance(TimeSpan.FromSeconds(2));
         Assert.True(again.EndPause());
         Connect("a").Spend(QuotaKey.ProducerByteRate, 3000);
-        Assert.False(again.HoldBack(ApiKey.Produce));    // it has waited: others that go on do not keep it out for ever
+        Assert.False(again.HoldBack(ApiKey.Produce));    // it has waited, so other connections cannot starve it
     }
 
     [Fact]

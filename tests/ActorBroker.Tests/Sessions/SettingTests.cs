@@ -23,7 +23,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     private const string TakenRate = "follower.replication.throttled.rate";
     private const string FolderRate = "replica.alter.log.dirs.io.max.bytes.per.second";
 
-    /// <summary>What the nodes of 1.0.0-rc.1 know. They could not read another one, and must have gone before it is set.</summary>
+    /// <summary>The settings that 1.0.0-rc.1 knows. Any other can be set only after all such nodes are upgraded.</summary>
     [Fact]
     public void A_setting_that_came_later_says_since_when() => Assert.Equal(
         [
@@ -111,7 +111,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         Assert.Equal(ErrorCode.InvalidConfig, await AlterAsync(client, NodeResource, "", ("broker.drain", Set, "true")));
     }
 
-    /// <summary>Tools give such settings to every topic, and compare what they read with what they gave.</summary>
+    /// <summary>Tools set these on every topic, and compare what they read back.</summary>
     [Theory]
     [InlineData("preallocate", "true", "false")]
     [InlineData("preallocate", "False", "false")]
@@ -173,7 +173,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         Assert.Equal(("9223372036854775807", "9223372036854775807"), (TopicSetting.All["segment.ms"].Show(defaults), TopicSetting.All["message.timestamp.after.max.ms"].Show(defaults)));
     }
 
-    /// <summary>Only what the next segment follows can be compacted.</summary>
+    /// <summary>Only closed segments can be compacted.</summary>
     [Theory]
     [InlineData("compact", "1000", 1000)]
     [InlineData("compact", "9223372036854775807", 604_800_000)]

@@ -8,7 +8,7 @@ using Akka.TestKit;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>A consumer of ten partitions, for all of which one probe stands.</summary>
+/// <summary>A consumer of ten partitions, all played by one probe.</summary>
 public sealed class StandingFetchTests : KafkaKit
 {
     private const int Partitions = 10;
@@ -111,7 +111,7 @@ public sealed class StandingFetchTests : KafkaKit
 
     private Task<FetchResponse> Poll() => _consumer.AskAsync<FetchResponse>(KafkaRequests.FetchAll("t", _offsets, (int)Wait.TotalMilliseconds), 11);
 
-    /// <summary>The first poll: nothing is there.</summary>
+    /// <summary>The first poll, which finds no records.</summary>
     private async Task<Fetch[]> PollIdleAsync()
     {
         var poll = Poll();
@@ -129,7 +129,7 @@ public sealed class StandingFetchTests : KafkaKit
     private void Parked(Fetch fetch, long available = 0, long highWatermark = 5) =>
         _partitions.Reply(new FetchParked(fetch.Id, available, new Offset(highWatermark), new Offset(1)));
 
-    /// <summary>The answer comes when the consumer's time is over, however often that has to be said before the session has begun to wait.</summary>
+    /// <summary>Advances the clock until the poll times out. Repeats, because the session may not be waiting yet.</summary>
     private async Task<FetchResponse> AnswerAfterWaitAsync(Task<FetchResponse> poll)
     {
         await Eventually.TrueAsync(() =>

@@ -11,7 +11,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Who has not logged in, or has no right at all, holds nothing that the others wait for.</summary>
+/// <summary>A client that is unauthenticated or has no permissions holds no resource that others wait for.</summary>
 public sealed class StrangerTests : KafkaKit
 {
     [Fact]
@@ -37,7 +37,7 @@ public sealed class StrangerTests : KafkaKit
         await Assert.ThrowsAsync<EndOfStreamException>(() => client.AskAsync<ProduceResponse>(large, 9));
     }
 
-    /// <summary>Whose turn it is may keep it until its request is complete, and all others wait.</summary>
+    /// <summary>A client keeps its turn until its request is complete, and all others wait.</summary>
     [Theory, InlineData(false), InlineData(true)]
     public async Task A_stranger_gets_no_turn_when_memory_is_short(bool mustLogIn)
     {

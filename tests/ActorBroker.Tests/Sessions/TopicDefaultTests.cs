@@ -4,7 +4,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>Settings that all topics have which were given nothing else: changed while nodes run, set in a node's configuration, or built in.</summary>
+/// <summary>Topic defaults: dynamic, from a node's configuration, or built in.</summary>
 public sealed class TopicDefaultTests
 {
     private const sbyte Set = 0;
@@ -60,7 +60,7 @@ public sealed class TopicDefaultTests
         async Task<ErrorCode> SendAsync(string topic) => (ErrorCode)(await client.ProduceBatchAsync(topic, 0, batch)).ErrorCode;
     }
 
-    /// <summary>As a script asks whose variable is empty.</summary>
+    /// <summary>As sent by a script with an empty variable.</summary>
     [Fact]
     public async Task A_topic_without_a_name_does_not_stand_for_all()
     {

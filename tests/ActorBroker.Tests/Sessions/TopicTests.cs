@@ -99,7 +99,7 @@ public sealed class TopicTests
         Assert.Equal(0, await client.ProduceAsync("t", 1, "new"));
     }
 
-    /// <summary>A consumer goes on at its offset, and would miss the new topic's first records. Those that fetch by name know it by the epoch (KIP-320).</summary>
+    /// <summary>A consumer continues at its offset and would miss the new topic's first records. Consumers that fetch by name detect this by the epoch (KIP-320).</summary>
     [Fact]
     public async Task A_consumer_of_a_topic_that_is_made_again_hears_that_it_is_another_one()
     {

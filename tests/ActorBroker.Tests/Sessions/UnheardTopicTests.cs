@@ -5,8 +5,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Tests.Sessions;
 
-/// <summary>A topic that this node does not know may be there all the same: only who leads the metadata can say that it is not.
-/// librdkafka takes UNKNOWN_TOPIC_OR_PARTITION for a fact, and gives up the records that it has for the topic.</summary>
+/// <summary>A topic that this node does not know may still exist: only the metadata leader can rule that out. librdkafka treats UNKNOWN_TOPIC_OR_PARTITION as final, and fails its records for the topic.</summary>
 public sealed class UnheardTopicTests : KafkaKit
 {
     [Theory]

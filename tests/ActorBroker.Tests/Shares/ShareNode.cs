@@ -87,7 +87,7 @@ public sealed class ShareNode : IAsyncLifetime
     }
 }
 
-/// <summary>A member's share session, down at the requests.</summary>
+/// <summary>A member's share session, at the request level.</summary>
 internal sealed class ShareSession(KafkaClient client, string group, string member, Guid topic) : IDisposable
 {
     public KafkaClient Client => client;

@@ -4,7 +4,7 @@ using ActorBroker.Testing;
 
 namespace ActorBroker.Tests.Storage;
 
-/// <summary>Which time a node believes. Offsets are those from the true time, so a right clock has 0.</summary>
+/// <summary>The time that a node trusts. Offsets are from the true time, so a correct clock has 0.</summary>
 public sealed class ClockStateTests
 {
     private const long Second = 1000, Minute = 60 * Second, Hour = 60 * Minute, Year = 365 * 24 * Hour;

@@ -6,7 +6,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Storage;
 
-/// <summary>Data folders as earlier versions left them, and as accidents do.</summary>
+/// <summary>Data directories left by earlier versions or by accidents.</summary>
 public sealed class TakeOverTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 
 namespace ActorBroker.Tests.Support;
 
-/// <summary>Waits for what nobody signals: asks again and again, with pauses in which others can work.</summary>
-/// <remarks>A question is a failure, too, when it is not answered in the time that the whole may take.</remarks>
+/// <summary>Polls for a condition that nothing signals.</summary>
+/// <remarks>A single poll that outlasts the overall timeout also fails.</remarks>
 internal static class Eventually
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

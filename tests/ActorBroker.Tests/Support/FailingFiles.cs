@@ -3,7 +3,7 @@ using ActorBroker.Log.Files;
 
 namespace ActorBroker.Tests.Support;
 
-/// <summary>The real disk, but some paths are refused: parts of their names say which.</summary>
+/// <summary>The real disk, with failures injected for paths that contain given substrings.</summary>
 internal sealed class FailingFiles : ILogFiles
 {
     private readonly DiskFiles _disk = new();
@@ -42,13 +42,13 @@ internal sealed class FailingFiles : ILogFiles
         set => _unopenable = value;
     }
 
-    /// <summary>What the disk says of itself; null: the truth.</summary>
+    /// <summary>The reported disk space; null: the real values.</summary>
     public (long Total, long Usable)? Room { get; set; }
 
-    /// <summary>Hears of a path before it is renamed, and may throw what no disk does.</summary>
+    /// <summary>Called with a path before it is renamed; may throw any exception.</summary>
     public Action<string>? Renaming { get; set; }
 
-    /// <summary>How often somebody wanted to know.</summary>
+    /// <summary>How often the disk space was queried.</summary>
     public int Measures { get; private set; }
 
     public ILogFile Open(string path)

@@ -3,7 +3,7 @@ using ActorBroker.Kafka.Messages;
 
 namespace ActorBroker.Tests.Support;
 
-/// <summary>What members of a group say, in few words.</summary>
+/// <summary>Shorthands for group requests.</summary>
 internal static class GroupRequests
 {
     public static async Task FindCoordinatorAsync(this KafkaClient client)
@@ -12,7 +12,7 @@ internal static class GroupRequests
         Assert.Equal(0, answer.ErrorCode);
     }
 
-    /// <summary>Joins as a new member, in two steps where the version asks for it. Metadata is one byte, 5.</summary>
+    /// <summary>Joins as a new member, in two steps if the version requires it. Metadata is one byte, 5.</summary>
     public static async Task<JoinGroupResponse> JoinAsync(this KafkaClient client, string group, short version)
     {
         var request = new JoinGroupRequest
@@ -35,7 +35,7 @@ internal static class GroupRequests
         return answer;
     }
 
-    /// <summary>The only member hands in its own assignment: one byte, 6.</summary>
+    /// <summary>The only member submits its own assignment: one byte, 6.</summary>
     public static SyncGroupRequest Sync(string group, JoinGroupResponse joined) => new()
     {
         GroupId = group,
@@ -57,7 +57,7 @@ internal static class GroupRequests
         Topics = [new() { Name = topic, Partitions = [.. offsets.Select(offset => new OffsetCommitRequest.OffsetCommitRequestPartition { PartitionIndex = offset.Partition, CommittedOffset = offset.Offset })] }],
     };
 
-    /// <summary>Positions of these partitions, or of all when <paramref name="topic"/> is null; without an error.</summary>
+    /// <summary>The committed offsets of these partitions, or of all when <paramref name="topic"/> is null. Expects no error.</summary>
     public static async Task<List<(int Partition, long Offset)>> FetchOffsetsAsync(this KafkaClient client, string group, short version, string? topic, params int[] partitions)
     {
         var request = version < 8

@@ -33,7 +33,7 @@ internal sealed class HeardSpans : IDisposable
 
     public RecordHeader Header(string flags = "01") => new("traceparent", Encoding.ASCII.GetBytes($"00-{_trace}-{Producer}-{flags}"));
 
-    /// <summary>Waits for the first span that is called so.</summary>
+    /// <summary>Waits for the first span with this name.</summary>
     public async Task<Activity> NamedAsync(string name) =>
         (await Eventually.GetAsync(() => _ended.ToArray(), spans => spans.Any(span => span.DisplayName == name), wanted: name)).First(span => span.DisplayName == name);
 

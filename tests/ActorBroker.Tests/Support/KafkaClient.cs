@@ -7,8 +7,7 @@ using ActorBroker.Kafka.Wire;
 
 namespace ActorBroker.Tests.Support;
 
-/// <summary>A connection down at the frames, for all tests and benchmarks that need single requests: sends what it is told, in any version, and reads
-/// what comes, in order. Who wants what a client does takes the client library.</summary>
+/// <summary>A frame-level connection for tests and benchmarks: sends single requests in any version and reads responses in order. For real client behavior, use the client library.</summary>
 internal sealed class KafkaClient : IAsyncDisposable, IDisposable
 {
     /// <summary>The last versions that name topics; later ones have their ids.</summary>
@@ -21,14 +20,14 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
 
     public NetworkStream Stream => _tcp.GetStream();
 
-    /// <summary>What it calls itself in requests of a given version.</summary>
+    /// <summary>The client id of requests sent with an explicit version.</summary>
     public string ClientId { get; set; } = "test";
 
     public static Task<KafkaClient> ConnectAsync(BrokerNode node) => ConnectAsync(node.KafkaHost, node.KafkaPort);
 
     public static Task<KafkaClient> ConnectAsync(int port, CancellationToken end) => ConnectAsync("127.0.0.1", port, end);
 
-    /// <exception cref="SocketException">Nobody listens.</exception>
+    /// <exception cref="SocketException">Nothing listens on the port.</exception>
     public static async Task<KafkaClient> ConnectAsync(string host, int port, CancellationToken end = default)
     {
         var client = new KafkaClient();
@@ -44,7 +43,7 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>One request on a connection of its own.</summary>
+    /// <summary>Sends one request on a new connection.</summary>
     public static async Task<T> AskOnceAsync<T>(int port, IRequest request, CancellationToken end)
         where T : IResponse
     {
@@ -55,11 +54,11 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
     /// <summary>A request as it is sent, in the newest version.</summary>
     public static byte[] Frame(IRequest request) => Frame(request, VersionOf(request.Api), 1);
 
-    /// <summary>The answer to a <see cref="Frame(IRequest)"/>.</summary>
+    /// <summary>Decodes the response to a <see cref="Frame(IRequest)"/>.</summary>
     public static T Decode<T>(ApiKey api, byte[] answer)
         where T : IResponse => Decode<T>(api, VersionOf(api), 1, answer);
 
-    /// <summary>Sends a request and waits for its answer.</summary>
+    /// <summary>Sends a request and waits for its response.</summary>
     public async Task<T> AskAsync<T>(IRequest request, short version)
         where T : IResponse
     {
@@ -67,7 +66,7 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
         return await ReadAsync<T>();
     }
 
-    /// <summary>As the other one, in the newest version, for as long as it takes.</summary>
+    /// <summary>Sends a request in the newest version and waits without a timeout.</summary>
     public async Task<T> AskAsync<T>(IRequest request, CancellationToken end)
         where T : IResponse => Decode<T>(request.Api, await ExchangeAsync(Frame(request), end));
 
@@ -82,7 +81,7 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
         await Stream.WriteAsync(frame).AsTask().WaitAsync(Patience);
     }
 
-    /// <summary>Reads the next answer, which must be to the oldest request that waits for one.</summary>
+    /// <summary>Reads the next response, which must belong to the oldest pending request.</summary>
     public async Task<T> ReadAsync<T>()
         where T : IResponse
     {
@@ -114,18 +113,17 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
         }
     }
 
-    /// <summary>Sends a frame and receives the one that answers it, without its length.</summary>
-    /// <exception cref="IOException">The connection has ended.</exception>
+    /// <summary>Sends a frame and receives the response, without its length.</summary> <exception cref="IOException">The connection has ended.</exception>
     public async Task<byte[]> ExchangeAsync(byte[] frame, CancellationToken end)
     {
         await SendAsync(frame, end);
         return await ReceiveAsync(end);
     }
 
-    /// <summary>Sends a frame; others whose answers are not here yet may be before it.</summary>
+    /// <summary>Sends a frame; earlier requests may still be in flight.</summary>
     public ValueTask SendAsync(ReadOnlyMemory<byte> frame, CancellationToken end) => Stream.WriteAsync(frame, end);
 
-    /// <summary>The next answer, without its length.</summary>
+    /// <summary>The next response, without its length.</summary>
     public async Task<byte[]> ReceiveAsync(CancellationToken end)
     {
         var length = new byte[FrameReader.LengthBytes];

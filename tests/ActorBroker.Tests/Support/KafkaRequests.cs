@@ -4,7 +4,7 @@ using ActorBroker.Log;
 
 namespace ActorBroker.Tests.Support;
 
-/// <summary>Requests as the tests need them, in few words.</summary>
+/// <summary>Shorthands for requests.</summary>
 internal static class KafkaRequests
 {
     public static byte[] Batch(params string[] values)

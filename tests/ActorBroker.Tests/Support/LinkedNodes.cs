@@ -16,7 +16,7 @@ using Akka.Event;
 
 namespace ActorBroker.Tests.Support;
 
-/// <summary>Node 1's link to the Kafka listener of node 2, over a socket. Node 2 has one partition, and both it and its controller keep what they are told.</summary>
+/// <summary>Node 1's link to the Kafka listener of node 2, over a socket. Node 2's single partition and its controller record the messages that they receive.</summary>
 internal sealed class LinkedNodes : IAsyncDisposable
 {
     public const int Sender = 1;
@@ -25,8 +25,7 @@ internal sealed class LinkedNodes : IAsyncDisposable
     private readonly PeerIdentity _sender = new(Sender, new PeerKey(new byte[PeerKey.Bytes]), [], new SocketPeerNetwork());
     private readonly PeerTicket _ticket;
 
-    /// <param name="onMail">Done by the partition with what it is told; null: it goes to <see cref="Mails"/>.</param>
-    /// <param name="clock">For the timeouts of the link; null: the real clock.</param>
+    /// <param name="onMail">Handles the partition's messages; null: they go to <see cref="Mails"/>.</param> <param name="clock">For the timeouts of the link; null: the real clock.</param>
     public LinkedNodes(Action<ReplicaMail>? onMail = null, TimeProvider? clock = null)
     {
         var config = NodeConfig.Build(new BrokerNodeOptions { Set = ["akka.actor.provider=local", "akka.loglevel=WARNING", "akka.stdout-loglevel=OFF", "akka.loggers=[]"] });
@@ -65,19 +64,19 @@ internal sealed class LinkedNodes : IAsyncDisposable
     /// <summary>Of node 2.</summary>
     public NodeLimits Limits { get; }
 
-    /// <summary>What the partition was told.</summary>
+    /// <summary>Messages that the partition received.</summary>
     public Channel<ReplicaMail> Mails { get; } = Channel.CreateUnbounded<ReplicaMail>();
 
-    /// <summary>What came for all partitions.</summary>
+    /// <summary>Node-level heartbeats, shared by all partitions.</summary>
     public Channel<PeerHeartbeat> Heartbeats { get; } = Channel.CreateUnbounded<PeerHeartbeat>();
 
-    /// <summary>What the controller was told.</summary>
+    /// <summary>Messages that the controller received.</summary>
     public Channel<PeerDelivery> Letters { get; } = Channel.CreateUnbounded<PeerDelivery>();
 
-    /// <summary>What the log was told.</summary>
+    /// <summary>Logged warnings.</summary>
     public Channel<Warning> Warnings { get; } = Channel.CreateUnbounded<Warning>();
 
-    /// <summary>A connection on which node 1 has proved that it is.</summary>
+    /// <summary>A connection authenticated as node 1.</summary>
     public async Task<IPeerConnection> ConnectAsync()
     {
         var connection = await _sender.Network.ConnectAsync(_ticket.Places[0], CancellationToken.None);

@@ -4,7 +4,7 @@ namespace ActorBroker.Tests.Support;
 
 internal static class MessageValues
 {
-    /// <summary>What all properties of a name hold, wherever in the message they are.</summary>
+    /// <summary>The values of all properties with this name, at any depth of the message.</summary>
     public static IEnumerable<object> Of(object message, string name) => message switch
     {
         string or ReadOnlyMemory<byte> => [],

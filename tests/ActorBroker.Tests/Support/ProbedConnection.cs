@@ -6,7 +6,7 @@ using ActorBroker.Sessions.Transport;
 
 namespace ActorBroker.Tests.Support;
 
-/// <summary>A client without a socket: one request, one answer.</summary>
+/// <summary>A client without a socket: one request, one response.</summary>
 internal sealed class ProbedConnection : IClientConnection
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -16,14 +16,14 @@ internal sealed class ProbedConnection : IClientConnection
 
     public string Client => "test";
 
-    /// <summary>What the client calls itself.</summary>
+    /// <summary>The client id of its requests.</summary>
     public string ClientId { get; set; } = "test";
 
     public string Address => "test";
 
     public long BytesTaken => 0;
 
-    /// <summary>The session has ended it.</summary>
+    /// <summary>The session has closed the connection.</summary>
     public bool IsClosed { get; private set; }
 
     public async Task<TResponse> AskAsync<TResponse>(IRequest request, short version)

@@ -1,6 +1,6 @@
 namespace ActorBroker.Tests.Support;
 
-/// <summary>A folder of its own for one test, gone after it.</summary>
+/// <summary>A folder for one test, deleted afterwards.</summary>
 internal sealed class TemporaryFolder : IDisposable
 {
     public TemporaryFolder() => Directory.CreateDirectory(Path);

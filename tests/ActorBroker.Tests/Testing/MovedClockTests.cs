@@ -35,7 +35,7 @@ public sealed class MovedClockTests
         Assert.Equal(1, moved);
     }
 
-    /// <summary>Calls back when the test says so.</summary>
+    /// <summary>A clock whose timer fires only on the test's command.</summary>
     private sealed class StandingClock : TimeProvider, ITimer
     {
         private Action? _call;

@@ -6,13 +6,13 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Testing;
 
-/// <summary>Faults as they look on the wire. What real clients make of them: tests/clients/Embedded.</summary>
+/// <summary>Injected faults as they appear on the wire. For the reactions of real clients, see tests/clients/Embedded.</summary>
 public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
 {
     private const string Name = "orders";
     private const int Number = 3;
 
-    /// <summary>What the items of answers are known by.</summary>
+    /// <summary>The properties that identify the items of responses.</summary>
     private static readonly string[] Identities = ["Name", "Topic", "TopicName", "GroupId", "Key", "Index", "Partition", "PartitionIndex", "PartitionId"];
 
     public static TheoryData<ApiKey> Kinds => [

@@ -5,7 +5,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Transactions;
 
-/// <summary>A transactional producer that does only what it is told, request by request.</summary>
+/// <summary>A transactional producer that the test drives request by request.</summary>
 internal sealed class TransactionalClient(KafkaClient client, string id)
 {
     private readonly Dictionary<string, int> _sequences = [];
@@ -42,7 +42,7 @@ internal sealed class TransactionalClient(KafkaClient client, string id)
         return (ErrorCode)answer.ResultsByTopicV3AndBelow[0].ResultsByPartition[0].PartitionErrorCode;
     }
 
-    /// <param name="version">12: the partition becomes part of the transaction by this.</param>
+    /// <param name="version">12: the request adds the partition to the transaction.</param>
     public async Task<ErrorCode> ProduceAsync(string topic, string value, short version = 9)
     {
         var sequence = _sequences.GetValueOrDefault(topic);
@@ -58,7 +58,7 @@ internal sealed class TransactionalClient(KafkaClient client, string id)
         return error;
     }
 
-    /// <param name="version">5: the producer goes on with another epoch.</param>
+    /// <param name="version">5: the producer continues with a bumped epoch.</param>
     public async Task<ErrorCode> EndAsync(bool isCommitted, short version = 4)
     {
         var ended = await client.AskAsync<EndTxnResponse>(new EndTxnRequest { TransactionalId = id, ProducerId = ProducerId, ProducerEpoch = Epoch, Committed = isCommitted }, version);

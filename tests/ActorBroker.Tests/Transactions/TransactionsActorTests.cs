@@ -11,10 +11,10 @@ using Akka.TestKit;
 
 namespace ActorBroker.Tests.Transactions;
 
-/// <summary>What a node makes of a coordinator's word that a transaction has ended.</summary>
+/// <summary>How a node handles a coordinator's transaction markers.</summary>
 public sealed class TransactionsActorTests : SessionKit
 {
-    /// <summary>A node that has just started knows no topics. Half of a transaction would be committed with the next one, if the coordinator took it for told.</summary>
+    /// <summary>A node that has just started knows no topics. If the coordinator counted the marker as written, half of a transaction would be committed with the next one.</summary>
     [Fact]
     public void A_partition_that_is_not_known_here_is_told_later_unless_its_topic_is_gone()
     {
@@ -38,7 +38,7 @@ public sealed class TransactionsActorTests : SessionKit
         Assert.Equal(tell.Partitions[0], Assert.Single(Client.ExpectMsg<PartitionsTold>().Partitions));
     }
 
-    /// <summary>Each would think that it is the only one, and an older one could take the place of a newer one.</summary>
+    /// <summary>Each would assume that it is the only instance, and an older one could replace a newer one.</summary>
     [Fact]
     public void Who_begins_with_a_new_id_while_another_one_does_so_has_to_come_again()
     {
@@ -53,7 +53,7 @@ public sealed class TransactionsActorTests : SessionKit
         Client.ExpectMsg(new ProducerBegun(new RequestId(1, 0), TransactionError.None, 7, 0));
     }
 
-    /// <summary>A producer writes to several partitions at once, and each of them asks. To refuse one costs its client a pause.</summary>
+    /// <summary>A producer writes to several partitions at once, and each of them sends a request. Rejecting one would cost the client a backoff.</summary>
     [Fact]
     public void Partitions_that_join_while_another_one_does_so_wait_for_it_and_are_stored_together()
     {
@@ -80,7 +80,7 @@ public sealed class TransactionsActorTests : SessionKit
         ExpectNothing(log);
     }
 
-    /// <summary>A partition that is about to be led elsewhere takes nothing for a while: its coordinator must not be busy with that alone.</summary>
+    /// <summary>A partition rejects writes during a leadership transfer, and the coordinator must not spin on it.</summary>
     [Fact]
     public void An_end_that_cannot_be_stored_is_told_again_after_a_pause()
     {
@@ -100,14 +100,14 @@ public sealed class TransactionsActorTests : SessionKit
         log.Reply(new AppendRefused(append.Id, AppendError.NotLeader, Offset.Zero));
 
         Client.ReceiveN(3);
-        transactions.Tell(new DescribeTransaction(new RequestId(4, 0), "id"), Client);    // answered behind the refusal
+        transactions.Tell(new DescribeTransaction(new RequestId(4, 0), "id"), Client);    // the response follows the rejection
         Client.ExpectMsg<TransactionDescribed>();
         ExpectNothing(log);
         Clock.Advance(TimeSpan.FromSeconds(1));
         log.ExpectMsg<FindOffset>();
     }
 
-    /// <summary>A producer's whole connection waits behind such a question.</summary>
+    /// <summary>A producer's whole connection waits for such a request.</summary>
     [Fact]
     public void Who_coordinates_after_a_dead_node_is_asked_instead_of_it()
     {
@@ -138,7 +138,7 @@ public sealed class TransactionsActorTests : SessionKit
             .With(new TopicImage(Guid.NewGuid(), "__transaction_state", IsInternal: true, [log], []));
     }
 
-    /// <summary>An empty log is read.</summary>
+    /// <summary>Loads an empty log.</summary>
     private static void Load(TestProbe log)
     {
         log.ExpectMsg<FindOffset>();

@@ -32,7 +32,7 @@ public sealed class TransactionsOverKafkaTests
         Assert.Null((await FetchAsync(client, 0)).AbortedTransactions);
     }
 
-    /// <summary>KIP-890: else it would begin a transaction that nobody ends, and no reader would come past it.</summary>
+    /// <summary>KIP-890: otherwise it would start a hanging transaction that blocks read-committed consumers.</summary>
     [Theory]
     [InlineData(9, ErrorCode.InvalidTxnState)]
     [InlineData(11, ErrorCode.TransactionAbortable)]
@@ -170,7 +170,7 @@ public sealed class TransactionsOverKafkaTests
         await client.JoinAsync("g", 5);
         Assert.Equal(0, (await client.AskAsync<AddOffsetsToTxnResponse>(
             new AddOffsetsToTxnRequest { TransactionalId = "positions", ProducerId = producer.ProducerId, ProducerEpoch = producer.Epoch, GroupId = "g" }, 3)).ErrorCode);
-        Assert.Equal(ErrorCode.None, await CommitAsync(6, producer.Epoch));    // without a word of the member, as kafkajs does
+        Assert.Equal(ErrorCode.None, await CommitAsync(6, producer.Epoch));    // without member metadata, as kafkajs sends it
         Assert.Equal(ErrorCode.None, await producer.EndAsync(isCommitted: false));
 
         Assert.Equal(ErrorCode.InvalidTxnState, await CommitAsync(7, producer.Epoch));    // in no transaction
@@ -227,7 +227,7 @@ public sealed class TransactionsOverKafkaTests
         Assert.Equal(ErrorCode.None, await producer.ProduceAsync(topic, value));
     }
 
-    /// <summary>Where the topic ends for who reads what is committed, and for others.</summary>
+    /// <summary>The last stable offset and the high watermark.</summary>
     private static async Task<(long Stable, long All)> EndsAsync(KafkaClient client)
     {
         return (await EndAsync(1), await EndAsync(0));

@@ -45,7 +45,7 @@ internal static class TieredTrio
     public static Task ReachesAsync(this ReplicaTrio trio, OffsetQuestion question, long offset, int node = 1) =>
         Eventually.GetAsync(() => trio.OffsetAsync(question, node: node), found => found == offset, what: $"{question} {offset}");
 
-    /// <summary>Until the leader has nothing on its disk.</summary>
+    /// <summary>Waits until the leader has no local records.</summary>
     public static async Task OffloadedAsync(this ReplicaTrio trio, int node = 1) =>
         await trio.ReachesAsync(OffsetQuestion.EarliestLocal, (await trio.OffsetAsync(OffsetQuestion.Latest, node: node))!.Value, node);
 
