@@ -1,4 +1,4 @@
-// Writes a record to a closed node in each of several ways, and prints a line for each: "outcome ok", or why not.
+// Writes a record to a secured node with each of several credentials, and prints a line for each: "outcome ok", or the error.
 // usage: logins.js kafkajs|@platformatic/kafka TOPIC AUTHORITY USER BROKER,MECHANISM,SECRET ...
 // The secret is a password, a token, or for the mechanism SSL a file with a certificate and its key.
 const fs = require('fs')
