@@ -1,3 +1,4 @@
+using ActorBroker.Backup;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Output;
 using Microsoft.Win32.SafeHandles;
@@ -45,6 +46,8 @@ internal sealed record CliIo(Stream Input, Stream Output, TextWriter Error, bool
 
     /// <summary>Writes a warning to standard error.</summary>
     public Task WarnAsync(string text) => Error.WriteLineAsync($"{ErrorPalette.Paint("warning:", Tone.Warning)} {text}");
+
+    public BackupIo ForBackup() => new(Clock, Error, IsInteractive ? (done, total) => Bar.Of(done, total, ErrorPalette) : null);
 
     public void Dispose()
     {

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
+using ActorBroker.Backup;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Commands.Backups;
@@ -60,11 +61,11 @@ internal static class CommandLine
         {
             return Ok;   // the reader has seen enough, as with `| head`
         }
-        catch (Exception failure) when (failure is CliException or BrokerException or SettingsException or OperationCanceledException
-            or IOException or UnauthorizedAccessException)
+        catch (Exception failure) when (failure is CliException or BackupException or BrokerException or SettingsException
+            or OperationCanceledException or IOException or UnauthorizedAccessException)
         {
             await io.Error.WriteLineAsync(failure is OperationCanceledException ? "interrupted" : $"{io.ErrorPalette.Paint("error:", Tone.Bad)} {ErrorText.Of(failure)}");
-            return failure is UsageException ? WrongUsage : Failed;
+            return failure is UsageException or InvalidBackupPathException ? WrongUsage : Failed;
         }
     }
 

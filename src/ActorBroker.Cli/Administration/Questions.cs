@@ -26,13 +26,7 @@ internal static class Questions
     /// <exception cref="CliException">The metadata does not have that many partitions within the request timeout.</exception>
     public static async Task<TopicDescription> AwaitTopicAsync(this BrokerAdmin admin, string name, int partitionsMin, CancellationToken ct)
     {
-        var backoff = new Backoff(admin.Options.Clock, admin.Options.RequestTimeout);
-        do
-        {
-            if (await admin.FindTopicAsync(name, ct) is { } topic && topic.Partitions.Length >= partitionsMin) return topic;
-        }
-        while (await backoff.WaitAsync(ct));
-
+        if (await admin.AwaitPartitionsAsync(name, partitionsMin, ct) is { } topic) return topic;
         throw new CliException(
             $"topic '{name}' exists, but the brokers' metadata does not have all its partitions after "
             + $"{admin.Options.RequestTimeout.TotalSeconds} s, or it was deleted meanwhile: see `actorbroker topics describe {name}`");
@@ -76,29 +70,8 @@ internal static class Questions
         }
     }
 
-    /// <summary>Whether the request fails authorization. Listings do not distinguish unauthorized resources from missing ones.</summary>
-    public static async Task<bool> IsNotAllowedAsync(this Task answer)
-    {
-        try
-        {
-            await answer;
-            return false;
-        }
-        catch (BrokerException failure) when (failure is not (BrokerTimeoutException or BrokerUnavailableException))
-        {
-            return failure.Error == SessionError.NotAllowed;
-        }
-    }
-
     /// <summary>Validates a partition number that the user gave.</summary>
     /// <exception cref="UsageException">The topic does not have it.</exception>
     public static int Require(this TopicDescription topic, long partition) => partition < topic.Partitions.Length ? (int)partition
         : throw new UsageException($"topic '{topic.Name}' has no partition {partition}: it has 0 to {topic.Partitions.Length - 1}");
-
-    public static IEnumerable<int> Numbers(this TopicDescription topic) => topic.Partitions.Select(partition => partition.Number);
-
-    /// <summary>The numbers of the partitions that have a leader.</summary>
-    public static IEnumerable<int> Led(this TopicDescription topic) => topic.Partitions.Where(partition => partition.Leader != NodeId.None).Select(partition => partition.Number);
-
-    public static int ReplicationFactor(this TopicDescription topic) => topic.Partitions is [var first, ..] ? first.Replicas.Length : 0;
 }

@@ -1,4 +1,3 @@
-using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
 using ActorBroker.Client.Links;
 using ActorBroker.Kafka.Messages;

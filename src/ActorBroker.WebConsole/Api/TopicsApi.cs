@@ -1,4 +1,3 @@
-using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.Topics;

@@ -1,4 +1,4 @@
-using ActorBroker.Cli.Backup;
+using ActorBroker.Backup;
 using ActorBroker.Client;
 using ActorBroker.Log;
 using ActorBroker.Messages;

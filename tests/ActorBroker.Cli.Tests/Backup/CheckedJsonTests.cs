@@ -1,4 +1,4 @@
-using ActorBroker.Cli.Backup;
+using ActorBroker.Backup;
 using ActorBroker.Cli.Tests.Support;
 
 namespace ActorBroker.Cli.Tests.Backup;
@@ -23,7 +23,7 @@ public sealed class CheckedJsonTests
             var bad = good.ToArray();
             bad[at] ^= 1;
             File.WriteAllBytes(path, bad);
-            Assert.Contains("is damaged", Assert.Throws<CliException>(() => CheckedJson.Read(path, BackupJson.Default.BackupCatalog)).Message, StringComparison.Ordinal);
+            Assert.Contains("is damaged", Assert.Throws<BackupException>(() => CheckedJson.Read(path, BackupJson.Default.BackupCatalog)).Message, StringComparison.Ordinal);
         }
     }
 }

@@ -1,4 +1,4 @@
-using ActorBroker.Cli.Backup;
+using ActorBroker.Backup;
 
 namespace ActorBroker.Cli.Tests.Backup;
 

@@ -1,4 +1,4 @@
-using ActorBroker.Cli.Backup;
+using ActorBroker.Backup;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Kafka.Messages;
@@ -56,7 +56,7 @@ public sealed class BackupOfOthersTests
         long[] offsets = [1, 2, 5, 6, 7];
         for (var rank = 0; rank < offsets.Length; rank++) Assert.Equal(offsets[rank], await target.OffsetOfAsync(rank, CancellationToken.None));
         var other = new TargetPartition(admin, new TopicPartition("orders", 0), new ProducerIdentity(6, 0));
-        Assert.Contains("has records at offset 6 that this restore has not written", (await Assert.ThrowsAsync<CliException>(() => other.LookAsync(CancellationToken.None))).Message, StringComparison.Ordinal);
+        Assert.Contains("has records at offset 6 that this restore has not written", (await Assert.ThrowsAsync<BackupException>(() => other.LookAsync(CancellationToken.None))).Message, StringComparison.Ordinal);
 
         byte[] Restored(long offset, int rank, params string[] values)
         {

@@ -29,7 +29,7 @@ public sealed class BackupOfRetriesTests
         (await bed.RestoreAsync()).Ok();
 
         await Eventually.GetAsync(
-            () => Cli.Backup.WaitingRecords.CountAsync(bed.TargetAdmin, default), pending => pending.ByTopic?.GetValueOrDefault("billing.retry") == 2);
+            () => ActorBroker.Backup.WaitingRecords.CountAsync(bed.TargetAdmin, default), pending => pending.ByTopic?.GetValueOrDefault("billing.retry") == 2);
         Assert.Equal(["a"u8.ToArray(), "d"u8.ToArray()], await bed.TargetAdmin.ReadDeadLettersAsync(Letters).Select(letter => letter.Value).ToArrayAsync());
     }
 }

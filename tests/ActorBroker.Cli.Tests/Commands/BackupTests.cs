@@ -1,4 +1,4 @@
-using ActorBroker.Cli.Backup;
+using ActorBroker.Backup;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Kafka;

@@ -1,5 +1,5 @@
 using System.Text;
-using ActorBroker.Cli.Backup;
+using ActorBroker.Backup;
 using ActorBroker.Log;
 
 namespace ActorBroker.Cli.Tests.Support;

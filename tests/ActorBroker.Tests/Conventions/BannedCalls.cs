@@ -8,6 +8,7 @@ public static class BannedCalls
 {
     private const string Broker = "src/ActorBroker/";
     private const string Node = "src/ActorBroker.Node/";
+    private const string Backup = "src/ActorBroker.Backup/";
     private const string Cli = "src/ActorBroker.Cli/";
     private const string Connect = "src/ActorBroker.Connect/";
     private const string WebConsole = "src/ActorBroker.WebConsole/";
@@ -28,6 +29,7 @@ public static class BannedCalls
             new Allowance("src/ActorBroker.Log/", "records and segments are dated, and outlive the node"),
             new Allowance("src/ActorBroker.Client/Producing/", "records are dated"),
             new Allowance("src/ActorBroker.Client/DeadLetters/", "records are dated"),
+            new Allowance(Backup, "backups are dated, and compared with the dates of records"),
             new Allowance(Cli, "records are dated"),
             new Allowance("src/ActorBroker.Query/", "compares with the dates of records and cached files"),
             new Allowance(Node + "Http/CatalogTokens.cs", "other nodes check a token's expiry"),
@@ -60,6 +62,7 @@ public static class BannedCalls
         new("id that no seed gives", @"\bGuid\.NewGuid\(\)", "a Func<Guid> from outside, whose default is Guid.NewGuid",
             new Allowance(Broker + "BrokerNode.cs", "names a temporary folder"),
             new Allowance(Broker + "Storage/DataFolder.cs", "names a data folder before there is a node"),
+            new Allowance(Backup, "names a lease"),
             new Allowance(Cli, "names what a benchmark makes")),
         new("lock", @"(\block\s*\(|\bMonitor\.(Try)?Enter\b|\bnew (SemaphoreSlim|Mutex|ReaderWriterLockSlim|ManualResetEvent(Slim)?|AutoResetEvent|Lock)\()",
             "the actor that owns the state",
@@ -71,6 +74,7 @@ public static class BannedCalls
             new Allowance(Broker + "Partitions/SmallMessageQueue.cs", "the way into an actor, where all who send to it meet"),
             new Allowance("src/ActorBroker.Client/Producing/", "records are accepted on their callers' threads; batches, not records, go to the actor"),
             new Allowance("src/ActorBroker.Objects/ChunkTable.cs", "all partitions read through one cache"),
+            new Allowance(Backup, "partitions are copied in parallel, without actors"),
             new Allowance(Cli, "single questions and counts need no actor"),
             new Allowance(Node, "waits for the signal that ends the process; the web server's threads share its connections")),
         new("unchecked flush", @"\bFlushToDisk\(|\.Flush\(\s*[^)\s]*(flushToDisk|true|[iI]sDurable)", "DiskFlush, which sees errors",

@@ -23,7 +23,7 @@ public static class Layers
     /// <summary>The folders of other projects. What lies in no folder is the project's door: it uses all, and all use it.</summary>
     private static readonly Dictionary<string, string[]> FoldersOf = new()
     {
-        ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Backup", "Bench", "Commands", "Connectors", "Migration", "DeadLetters", "Doctor", "Top", "Completion"],
+        ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Bench", "Commands", "Connectors", "Migration", "DeadLetters", "Doctor", "Top", "Completion"],
         ["ActorBroker.Client"] = ["Errors", "Serialization", "Groups", "Wire", "Cluster", "Admin", "Links", "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Sharing", "Connectors"],
         ["ActorBroker.Connect"] = ["Schemas", "Rows", "Codecs", "Text", "Running", "Files", "Http", "Postgres", "Lake", "Mirror", "Search", "Sql", "Tables", "Catalogs", "Testing"],
         ["ActorBroker.Streams"] = ["Flows", "State", "Tasks", "Windows", "Queries", "Topologies", "Running", "Testing"],

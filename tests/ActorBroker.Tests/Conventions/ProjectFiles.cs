@@ -26,7 +26,8 @@ public static class ProjectFiles
         ["ActorBroker.WebConsole"] = ["ActorBroker", "ActorBroker.Connect"],
         ["ActorBroker.Node"] = ["ActorBroker", "ActorBroker.Connect", "ActorBroker.WebConsole"],
         ["ActorBroker.Query"] = ["ActorBroker.Cli", "ActorBroker.Connect"],
-        ["ActorBroker.Cli"] = ["ActorBroker.Client", "ActorBroker.Connect", "ActorBroker.Kafka", "ActorBroker.Log"],
+        ["ActorBroker.Backup"] = ["ActorBroker.Client", "ActorBroker.Objects"],
+        ["ActorBroker.Cli"] = ["ActorBroker.Backup", "ActorBroker.Client", "ActorBroker.Connect", "ActorBroker.Kafka", "ActorBroker.Log"],
     };
 
     /// <summary>The packages that a project may reference, where they are few on purpose.</summary>

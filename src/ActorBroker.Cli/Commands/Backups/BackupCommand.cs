@@ -1,6 +1,6 @@
 using System.CommandLine;
+using ActorBroker.Backup;
 using ActorBroker.Cli.Administration;
-using ActorBroker.Cli.Backup;
 using ActorBroker.Cli.Input;
 using ActorBroker.Client;
 
@@ -35,7 +35,7 @@ internal sealed class BackupCommand
     {
         using var store = StoreUrl.OpenIfUrl(context.Get(_folder), context.Io);
         using var folder = BackupFolder.Open(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock));
-        var (damage, read) = await FolderCheck.RunAsync(folder, context.Io, context.Cancellation);
+        var (damage, read) = await FolderCheck.RunAsync(folder, context.Io.ForBackup(), context.Cancellation);
         foreach (var each in damage) await context.Io.Error.WriteLineAsync(each);
         if (damage.Count > 0) throw new CliException($"the backup in '{folder.Path}' is damaged in {Words.Count(damage.Count, "partition")}, named above");
         var there = $"{Words.Count(folder.Catalog!.Topics.Count, "topic")}, {read.Summary}";
@@ -60,7 +60,7 @@ internal sealed class BackupCommand
         using var folder = BackupFolder.Claim(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock), mayBeNew: true);
         var waiting = await WaitingRecords.CountAsync(context.Admin, context.Cancellation);
         using var admin = context.PatientAdmin();
-        var run = new BackupRun(admin, folder, context.Io, admin.Options.RequestTimeout);
+        var run = new BackupRun(admin, folder, context.Io.ForBackup(), admin.Options.RequestTimeout);
         var topics = await run.RunAsync(new NameFilter("--topics", context.Get(_topics)), new NameFilter("--groups", context.Get(_groups)), context.Get(_prune), context.Cancellation)
             .OrSay($"what was copied is in '{folder.Path}', and {GoesOn}");
         if (context.Get(_topics) is null && !context.Get(_noSecurity))

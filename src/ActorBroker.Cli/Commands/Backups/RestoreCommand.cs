@@ -1,5 +1,5 @@
 using System.CommandLine;
-using ActorBroker.Cli.Backup;
+using ActorBroker.Backup;
 using ActorBroker.Cli.Input;
 using ActorBroker.Client;
 
@@ -40,7 +40,7 @@ internal sealed class RestoreCommand
         using var store = StoreUrl.OpenIfUrl(context.Get(_folder), context.Io);
         using var folder = BackupFolder.Claim(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock), mayBeNew: false);
         using var admin = context.PatientAdmin();
-        var run = new RestoreRun(admin, folder, context.Io, choice);
+        var run = new RestoreRun(admin, folder, context.Io.ForBackup(), choice);
         var (topics, groups) = await run.RunAsync(context.Cancellation).OrSay("the same command resumes the restore");
         context.Report(
             topics == 0 ? "nothing is left to restore" : $"restored {Words.Count(topics, "topic")}{(groups == 0 ? "" : $" and the committed offsets of {Words.Count(groups, "group")}")}: {run.Progress.Summary}",

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Output;
+using ActorBroker.Client;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Cli.Commands.Cluster;

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using ActorBroker.Cli.Administration;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 

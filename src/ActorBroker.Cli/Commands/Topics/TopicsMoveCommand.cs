@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
-using ActorBroker.Cli.Administration;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 

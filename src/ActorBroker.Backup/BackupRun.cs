@@ -1,0 +1,337 @@
+using ActorBroker.Client;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Backup;
+
+/// <summary>One incremental backup. A compacted partition with new records is recopied in full, because the new records do not show which older keys were deleted. The previous copy is deleted once the new one is complete and verified.</summary>
+/// <param name="admin">Retries while brokers are briefly unavailable.</param>
+/// <param name="folder">Locked for writing.</param>
+/// <param name="patience">How long to retry when a broker returns no records where there should be some.</param>
+/// <param name="fileBytesMax">A new file of batches begins at this size.</param>
+internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo io, TimeSpan patience, long fileBytesMax = BackupRun.FileBytes)
+{
+    /// <summary>Small, because a file is the unit of pruning and of recopying after damage.</summary>
+    public const long FileBytes = 256 * ByteSizes.MiB;
+
+    private const int ReadBytes = 4 * ByteSizes.MiB;
+    private static readonly TimeSpan SavePause = TimeSpan.FromSeconds(10);
+
+    /// <summary>A new leader may not know its high watermark at once.</summary>
+    private static readonly TimeSpan NewLeaderWithin = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _gate = new();
+
+    /// <summary>The folders of replaced copies. The stored catalog refers to them until it is saved again.</summary>
+    private readonly List<BackupPath> _replaced = [];
+    private readonly SortedSet<string> _unreadable = new(StringComparer.Ordinal);
+    private long _savedAt = io.Clock.GetTimestamp();
+
+    private bool IsSaveDue => io.Clock.GetElapsedTime(Volatile.Read(ref _savedAt)) >= SavePause;
+
+    /// <summary>What was copied.</summary>
+    public CopyProgress Progress { get; private set; } = new(io, 0);
+
+    /// <summary>Topics skipped because a partition has no leader. With any, the backup is unfinished, and nothing is pruned.</summary>
+    public IReadOnlyList<string> Offline { get; private set; } = [];
+
+    /// <summary>Topics in the folder that were skipped because the user may not describe them. With any, the backup is unfinished.</summary>
+    public IReadOnlyList<string> Hidden { get; private set; } = [];
+
+    /// <summary>Topics that the user may describe but not read. With any, the backup is not finished, and nothing is pruned.</summary>
+    public IReadOnlyCollection<string> Unreadable => _unreadable;
+
+    /// <summary>False if the cluster does not serve its pending delayed records.</summary>
+    public bool HasDelayed { get; private set; }
+
+    /// <summary>Copies everything that was committed when the backup began, except <see cref="Offline"/> and <see cref="Hidden"/> topics.</summary>
+    /// <param name="mustPrune">Deletes from the selected topics' backup what the cluster no longer has.</param>
+    /// <returns>The catalog entries of the copied topics.</returns>
+    public async Task<IReadOnlyList<BackedUpTopic>> RunAsync(NameFilter topics, NameFilter groups, bool mustPrune, CancellationToken cancellationToken)
+    {
+        string[] former = mustPrune && folder.Catalog is { } earlier ? [.. earlier.Topics.Select(topic => topic.Name)] : [];
+        var source = await SourceCluster.ReadAsync(admin, topics, former, groups, io.Clock, cancellationToken);
+        var catalog = folder.Catalog ??= new BackupCatalog { Cluster = source.Id };
+        if (catalog.Cluster != source.Id)
+        {
+            throw new BackupException($"folder '{folder.Path}' has a backup of cluster {catalog.Cluster}, and this is {source.Id}: name another folder");
+        }
+
+        DropDeleted(catalog);
+        await LeaveOutUnreadableAsync(catalog, topics, cancellationToken);
+        folder.DropStrayCopies();
+        await TakeInventoryAsync(catalog, cancellationToken);
+        var hidden = await HiddenNames.FindAsync(admin, catalog, source, groups, cancellationToken);
+        foreach (var warning in hidden.GroupWarnings) Tell(warning);
+        Hidden = [.. hidden.Topics.Where(topics.Takes).Order(StringComparer.Ordinal)];
+        var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine) { Hidden = hidden, IsPruned = entry => IsPruning() && Pruning.Takes(entry, topics, source.Topics) };
+        for (var again = new Backoff(io.Clock, NewLeaderWithin); update.IsShorter(source) && await again.WaitAsync(cancellationToken);)
+        {
+            source = await SourceCluster.ReadAsync(admin, topics, former, groups, io.Clock, cancellationToken);
+        }
+
+        var chosen = update.Topics(source);
+        (catalog.Format, catalog.Begun, catalog.Ended) = (BackupCatalog.FormatNow, io.Clock.GetUtcNow(), null);
+        catalog.Unfinished.UnionWith(source.Topics.Select(topic => topic.Name).Concat(source.Offline).Concat(Hidden));
+        folder.Save();
+        Part[] parts = [.. chosen.SelectMany(topic => topic.Source.Partitions.Select((_, number) => new Part(topic.Entry, number, topic.Source)))];
+        var delayed = await CopyDelayedAsync(parts, cancellationToken);
+        await CopyAsync(parts, cancellationToken);
+        delayed.FindAll(each => !_unreadable.Contains(each.Topic.Name)).ForEach(each => each.Commit());
+        chosen = [.. chosen.Where(topic => !_unreadable.Contains(topic.Entry.Name))];
+        update.Groups(source.Groups, [.. chosen.Select(topic => topic.Entry)], groups);
+        Offline = source.Offline;
+        foreach (var topic in chosen) topic.Entry.AsOf = catalog.Begun;
+        catalog.Unfinished.ExceptWith(chosen.Select(topic => topic.Entry.Name));
+        catalog.Unfinished.RemoveWhere(name => !source.Names.Contains(name) && !hidden.Topics.Contains(name));
+        catalog.Ended = catalog.Unfinished.Count == 0 ? io.Clock.GetUtcNow() : null;
+        folder.Save();
+        delayed.ForEach(each => each.DeleteReplaced());
+        if (IsPruning()) Pruning.Prune(folder, topics, [.. chosen.Select(topic => (topic.Entry, topic.Source))], io.Error.WriteLine);
+        return [.. chosen.Select(topic => topic.Entry)];
+
+        bool IsPruning() => mustPrune && source.Offline.Count == 0 && _unreadable.Count == 0;
+    }
+
+    /// <summary>A topic that the user may not read, and now leaves out, no longer keeps the backup unfinished. An earlier complete copy
+    /// stays. A first copy that was interrupted stays unfinished.</summary>
+    private async Task LeaveOutUnreadableAsync(BackupCatalog catalog, NameFilter topics, CancellationToken cancellationToken)
+    {
+        var leftOut = catalog.Topics.Where(topic => topic.Gone is null && catalog.Unfinished.Contains(topic.Name) && !topics.Takes(topic.Name));
+        foreach (var topic in leftOut.ToArray())
+        {
+            var isNew = topic.AsOf is null;
+            if ((isNew && topic.Partitions.Exists(partition => partition.Files.Count > 0)) || !await IsUnreadableAsync(topic, cancellationToken))
+            {
+                continue;
+            }
+
+            Tell($"topic {topic.Name}, which this user may not read, is left out{(isNew ? "" : ": the folder keeps its earlier copy")}");
+            catalog.Unfinished.Remove(topic.Name);
+            if (isNew)
+            {
+                catalog.Topics.Remove(topic);
+            }
+        }
+    }
+
+    private async Task<bool> IsUnreadableAsync(BackedUpTopic topic, CancellationToken cancellationToken) =>
+        await admin.FindTopicAsync(topic.Name, ct: cancellationToken).OrNothingAsync() is { } found
+        && found.Led().ToArray() is [var partition, ..]
+        && await new PartitionBatches(admin, new(topic.Name, partition)).ReadAsync(Offset.Zero, 1, ct: cancellationToken).IsNotAllowedAsync();
+
+    /// <summary>Drops the topics whose folder the operator has deleted. Those that still exist in the cluster are copied again.</summary>
+    private void DropDeleted(BackupCatalog catalog)
+    {
+        var withFiles = catalog.Topics.Where(topic => topic.Partitions.Exists(partition => partition.Files.Count > 0));
+        foreach (var topic in withFiles.Where(topic => !folder.FolderOf(topic).IsFolder).ToArray())
+        {
+            Tell($"'{folder.FolderOf(topic)}' was deleted: {(topic.Gone is null ? $"topic {topic.Name} is copied again" : "the topic is dropped from the backup")}");
+            catalog.Topics.Remove(topic);
+        }
+    }
+
+    private async Task TakeInventoryAsync(BackupCatalog catalog, CancellationToken cancellationToken)
+    {
+        var parts = catalog.Topics.Where(topic => topic.Gone is null).SelectMany(topic => topic.Partitions.Select((partition, number) => (topic, number, partition)));
+        await Crowd.ForEachAsync(parts, async (part, end) =>
+        {
+            var path = folder.FolderOf(part.topic, part.number);
+            var torn = await PartitionInventory.TakeAsync(path, part.partition, isThorough: false, Tell, end);
+            PartitionInventory.Cut(path, part.partition);
+            if (torn > 0) Tell($"{part.topic.Name}-{part.number}: cut off {Words.Size(torn)} that an interrupted backup had half written");
+        }, cancellationToken);
+    }
+
+    /// <summary>Comes before the records, because the broker soon stops serving what has become due.</summary>
+    private async Task<List<DelayedBatches>> CopyDelayedAsync(Part[] parts, CancellationToken cancellationToken)
+    {
+        var copies = parts.Where(part => part.Source.ServesDelayed)
+            .Select(part => (Batches: new DelayedBatches(folder, part.Topic, part.Number), part.End)).ToList();
+        await Crowd.ForEachAsync(copies, (copy, end) => copy.Batches.CopyAsync(admin, copy.End, end), cancellationToken);
+        var isDenied = copies.Exists(copy => copy.Batches.IsDenied);
+        if (isDenied)
+        {
+            Tell("pending delayed records are not backed up: that needs DescribeConfigs on the cluster");
+        }
+
+        HasDelayed = copies.Count == parts.Length && !isDenied;
+        return copies.ConvertAll(copy => copy.Batches);
+    }
+
+    private async Task CopyAsync(Part[] parts, CancellationToken cancellationToken)
+    {
+        foreach (var part in parts.Where(part => part.Start > part.Has.End))
+        {
+            TellDeleted(part, part.Has.End, part.Start);
+            part.Has.End = part.Start;
+            Keep(part);
+        }
+
+        var records = parts.Sum(part => part.End - part.Has.End);
+        Tell($"backing up {Words.Count(parts.Select(part => part.Topic).Distinct().Count(), "topic")} with {Words.Count(parts.Length, "partition")} into '{folder.Path}': {Words.Count(records, "record")} to copy");
+        Progress = new CopyProgress(io, records);
+        try
+        {
+            await Crowd.ForEachAsync(parts.Where(part => part.IsAnew || part.End > part.Has.End), (part, end) => part.IsAnew ? CopyAnewAsync(part, end) : CopyAsync(part, end), cancellationToken);
+        }
+        finally
+        {
+            Progress.Dispose();
+            lock (_gate) Save();
+        }
+    }
+
+    private async Task CopyAnewAsync(Part part, CancellationToken cancellationToken)
+    {
+        var path = folder.FolderOf(part.Topic, part.Number, part.Has.Copies);
+        var began = io.Clock.GetTimestamp();
+        try
+        {
+            if (!await CopyAsync(part, cancellationToken)) return;
+            await PartitionInventory.TakeAsync(path, part.Has, isThorough: true, Tell, cancellationToken);
+            if (io.Clock.GetElapsedTime(began).TotalMilliseconds > part.Source.TombstonesKeptMs)
+            {
+                Tell($"warning: {part.Name} took longer to copy than tombstones are retained: deleted keys may remain in the backup; set delete.retention.ms higher, and repeat the command after the next record");
+            }
+
+            lock (_gate)
+            {
+                _replaced.Add(folder.FolderOf(part.Topic, part.Number));
+                Keep(part);
+            }
+        }
+        catch (DamagedBackupException wrong)
+        {
+            throw new BackupException($"the new copy of {part.Name} failed verification, so the previous copy is kept: check the disk of '{folder.Path}', and repeat the command ({wrong.Message})", wrong);
+        }
+        finally
+        {
+            if (part.Topic.Partitions[part.Number].Copies != part.Has.Copies) PartitionInventory.Delete(path);
+        }
+    }
+
+    /// <returns>False if the topic was deleted or may not be read.</returns>
+    private async Task<bool> CopyAsync(Part part, CancellationToken cancellationToken)
+    {
+        using var writer = new PartitionWriter(folder.FolderOf(part.Topic, part.Number, part.Has.Copies), part.Has, fileBytesMax);
+        try
+        {
+            var batches = new PartitionBatches(admin, part.Name);
+            var reading = ReadAsync(batches, part, part.Has.End, cancellationToken);
+            while (part.Has.End < part.End)
+            {
+                var slice = await reading;
+                if (slice.Next.Value < part.End) reading = ReadAsync(batches, part, slice.Next.Value, cancellationToken);    // overlaps with the write
+                var (records, bytes) = await writer.WriteAsync(slice.Pieces, part.End, cancellationToken);
+                part.Has.End = Math.Min(part.End, slice.Next.Value);
+                Progress.Add(records, bytes);
+                if (part.IsAnew || !IsSaveDue) continue;
+                await writer.CompleteAsync();
+                Keep(part);
+            }
+
+            return true;
+        }
+        catch (BrokerException refused) when (refused.Error == SessionError.NotAllowed)
+        {
+            lock (_gate) _unreadable.Add(part.Topic.Name);
+            return false;
+        }
+        catch (UnknownTopicOrPartitionException)
+        {
+            if ((await admin.ListTopicsAsync(ct: cancellationToken)).Any(topic => topic.Name == part.Topic.Name && topic.Id == part.Topic.Id)) throw;
+            Tell($"{part.Name} was deleted while it was copied: the folder has what came before");
+            return false;
+        }
+        finally
+        {
+            await writer.CompleteAsync();
+            if (!part.IsAnew) Keep(part);
+        }
+    }
+
+    /// <summary>Reads batches from an offset, skipping deleted records. The slice is empty if all records up to the end were deleted.</summary>
+    private async Task<BatchSlice> ReadAsync(PartitionBatches batches, Part part, long from, CancellationToken cancellationToken)
+    {
+        for (var again = new Backoff(io.Clock, patience); from < part.End;)
+        {
+            try
+            {
+                var slice = await batches.ReadAsync(new Offset(from), ReadBytes, ct: cancellationToken);
+                if (slice.Next.Value > from) return slice;
+            }
+            catch (OffsetOutOfRangeException)
+            {
+                var start = (await admin.OffsetsAsync([part.Name], OffsetSpec.Earliest, ct: cancellationToken))[part.Name].Offset.Value;
+                if (start > from)
+                {
+                    TellDeleted(part, from, start);
+                    from = start;
+                    continue;
+                }
+            }
+
+            if (!await again.WaitAsync(cancellationToken))
+            {
+                throw new BackupException($"{part.Name} had records up to offset {part.End} when the backup began, and has none at {from} now: look at the broker's log, and repeat the command, which resumes there");
+            }
+        }
+
+        return new BatchSlice([], new Offset(from));
+    }
+
+    private void TellDeleted(Part part, long from, long to) =>
+        Tell($"{part.Name}: offsets {from} to {to - 1} are not in the backup: the cluster deleted them before they were copied");
+
+    /// <summary>Records the durable progress in the catalog, and saves it periodically. After a kill, newer data is rescanned.</summary>
+    private void Keep(Part part)
+    {
+        lock (_gate)
+        {
+            part.Topic.Partitions[part.Number] = part.Has.Copy();
+            if (IsSaveDue) Save();
+        }
+    }
+
+    /// <summary>Writes the catalog, and then deletes the replaced copies.</summary>
+    private void Save()
+    {
+        folder.Save();
+        _savedAt = io.Clock.GetTimestamp();
+        _replaced.ForEach(PartitionInventory.Delete);
+        _replaced.Clear();
+    }
+
+    private void Tell(string line) => Progress.Tell(line);
+
+    /// <summary>A partition to copy, with its offset range when the backup began.</summary>
+    private sealed class Part
+    {
+        public Part(BackedUpTopic topic, int number, SourceTopic source)
+        {
+            (Topic, Number, Source, Name, (Start, End)) = (topic, number, source, new TopicPartition(topic.Name, number), source.Partitions[number]);
+            var had = topic.Partitions[number];
+            IsAnew = had.IsCompacted ? had.End != End : source.IsCompacted;
+            Has = IsAnew ? new BackedUpPartition { End = Start, Copies = had.Copies + 1, IsCompacted = source.IsCompacted } : had.Copy();
+        }
+
+        public BackedUpTopic Topic { get; }
+
+        public int Number { get; }
+
+        public SourceTopic Source { get; }
+
+        public TopicPartition Name { get; }
+
+        public long Start { get; }
+
+        public long End { get; }
+
+        /// <summary>The partition is recopied in full into a new folder, which enters the catalog only when it is complete.</summary>
+        public bool IsAnew { get; }
+
+        /// <summary>What the folder holds of the partition. It may be ahead of the catalog.</summary>
+        public BackedUpPartition Has { get; }
+    }
+}

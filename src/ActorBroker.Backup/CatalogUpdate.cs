@@ -1,0 +1,111 @@
+using ActorBroker.Client;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Backup;
+
+/// <summary>Updates a catalog from the cluster's metadata before records are copied. A deleted or recreated topic keeps its entry and its folder.</summary>
+/// <param name="tell">Receives notices for the user, one line each.</param>
+internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, Action<string> tell)
+{
+    /// <summary>Topics and groups that are left unchanged.</summary>
+    public HiddenNames Hidden { get; init; } = new(new HashSet<string>(), new HashSet<string>());
+
+    /// <summary>Whether a retired entry will be pruned at the end of this backup.</summary>
+    public Predicate<BackedUpTopic> IsPruned { get; init; } = _ => false;
+
+    /// <summary>The entry of each topic that is to be copied.</summary>
+    public IReadOnlyList<(SourceTopic Source, BackedUpTopic Entry)> Topics(SourceCluster cluster)
+    {
+        foreach (var lost in catalog.Topics.Where(topic => topic.Gone is null && !cluster.Names.Contains(topic.Name) && !Hidden.Topics.Contains(topic.Name)).ToArray())
+        {
+            Leave(lost, $"topic {lost.Name} is gone from the cluster");
+        }
+
+        return [.. cluster.Topics.Select(source => (source, EntryOf(source)))];
+    }
+
+    /// <summary>Whether a partition ends before its backed-up end. That can be temporary after a leader election.</summary>
+    public bool IsShorter(SourceCluster cluster) => cluster.Topics.Any(source => LiveEntry(source.Name) is { } entry && entry.Id == source.Id && Shorter(entry, source) is not null);
+
+    /// <summary>Stores the committed offsets for the copied topics. Those for other topics are unchanged.</summary>
+    public void Groups(IReadOnlyDictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>> positions, IReadOnlyCollection<BackedUpTopic> copied, NameFilter chosen)
+    {
+        var folders = copied.ToDictionary(topic => topic.Name, topic => topic.Folder, StringComparer.Ordinal);
+        var kept = catalog.Topics.Select(topic => topic.Folder).Except(copied.Select(topic => topic.Folder)).ToHashSet(StringComparer.Ordinal);
+        var groups = new SortedDictionary<string, BackedUpGroup>(StringComparer.Ordinal);
+        foreach (var old in catalog.Groups)
+        {
+            groups[old.Name] = chosen.Takes(old.Name) && !Hidden.Groups.Contains(old.Name)
+                ? new BackedUpGroup(old.Name, new(old.Positions.Where(topic => kept.Contains(topic.Key)).ToDictionary()))
+                : old;
+        }
+
+        foreach (var (name, found) in positions)
+        {
+            if (!groups.TryGetValue(name, out var group)) groups[name] = group = new BackedUpGroup(name, []);
+            foreach (var topic in found.Where(each => folders.ContainsKey(each.Key.Topic)).GroupBy(each => each.Key.Topic, StringComparer.Ordinal))
+            {
+                group.Positions[folders[topic.Key]] = new(topic.ToDictionary(each => each.Key.Partition, each => new BackedUpPosition(each.Value.Offset.Value, each.Value.Metadata)));
+            }
+        }
+
+        catalog.Groups = [.. groups.Values.Where(group => group.Positions.Count > 0)];
+    }
+
+    private BackedUpTopic? LiveEntry(string name) => catalog.Topics.Find(topic => topic.Gone is null && topic.Name == name);
+
+    /// <summary>Revives the entry of a topic that was only missing from a broker's metadata at an earlier backup.</summary>
+    private BackedUpTopic? Returned(SourceTopic source)
+    {
+        var entry = catalog.Topics.FindLast(topic => topic.Name == source.Name && topic.Id == source.Id && source.Id != Guid.Empty);
+        if (entry is null || Shorter(entry, source) is not null) return null;
+        entry.Gone = null;
+        return entry;
+    }
+
+    private BackedUpTopic EntryOf(SourceTopic source)
+    {
+        var entry = LiveEntry(source.Name) ?? Returned(source);
+        if (entry is not null && entry.Id != source.Id)
+        {
+            Leave(entry, $"topic {source.Name} was deleted and recreated since the last backup");
+            entry = null;
+        }
+        else if (entry is not null && Shorter(entry, source) is { } partition)
+        {
+            Leave(entry, $"{source.Name}-{partition} ends at {source.Partitions[partition].End} in the cluster, but previously ended at {entry.Partitions[partition].End}: it has lost records");
+            entry = null;
+        }
+
+        if (entry is null)
+        {
+            entry = new BackedUpTopic { Name = source.Name, Id = source.Id, Folder = NewFolder(source.Name) };
+            catalog.Topics.Add(entry);
+        }
+
+        foreach (var (start, _) in source.Partitions.Skip(entry.Partitions.Count)) entry.Partitions.Add(new BackedUpPartition { End = start });
+        (entry.ReplicationFactor, entry.Settings, entry.RetentionMs) = (source.ReplicationFactor, source.Settings, source.RetentionMs);
+        (entry.RetentionBytes, entry.CleanupPolicy) = (source.RetentionBytes, source.CleanupPolicy);
+        entry.Starts = [.. source.Partitions.Select(partition => partition.Start)];
+        return entry;
+    }
+
+    /// <returns>A partition that ends before its backed-up end, or null.</returns>
+    private static int? Shorter(BackedUpTopic entry, SourceTopic source)
+    {
+        for (var partition = 0; partition < entry.Partitions.Count; partition++)
+        {
+            if (partition >= source.Partitions.Count || source.Partitions[partition].End < entry.Partitions[partition].End) return partition;
+        }
+
+        return null;
+    }
+
+    private void Leave(BackedUpTopic entry, string why)
+    {
+        entry.Gone = now;
+        tell(IsPruned(entry) ? why : $"{why}: its earlier backup is kept as {entry.Folder}, and is restored only with --topics {entry.Folder}");
+    }
+
+    private string NewFolder(string name) => $"{name}@{1 + catalog.Topics.Where(topic => topic.Name == name).Select(topic => int.Parse(topic.Folder.AsSpan(name.Length + 1))).DefaultIfEmpty().Max()}";
+}

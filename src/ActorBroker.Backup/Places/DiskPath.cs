@@ -1,0 +1,94 @@
+using ActorBroker.Log.Files;
+
+namespace ActorBroker.Backup;
+
+/// <summary>A part of a backup in a directory, where files are appended to and the operating system holds the lock.</summary>
+internal sealed record DiskPath(string Text) : BackupPath
+{
+    public override string Name => Path.GetFileName(Text);
+
+    public override BackupPath Parent => Path.GetDirectoryName(Text)!;
+
+    public override long? Length => File.Exists(Text) ? new FileInfo(Text).Length : null;
+
+    public override bool IsFolder => Directory.Exists(Text);
+
+    public override bool CanAppend => true;
+
+    private string Folder => Path.GetDirectoryName(Path.GetFullPath(Text))!;
+
+    public override BackupPath[] Children() => IsFolder ? [.. Directory.GetFileSystemEntries(Text)] : [];
+
+    public override Stream OpenRead() =>
+        new FileStream(Text, FileMode.Open, FileAccess.Read, FileShare.Read, 0, FileOptions.Asynchronous | FileOptions.SequentialScan);
+
+    public override FileStream OpenWrite(long position)
+    {
+        CreateDurably(Folder);
+        var mode = position == 0 ? FileMode.Create : FileMode.Open;
+        return new(Text, mode, FileAccess.Write, FileShare.Read, 0, FileOptions.Asynchronous) { Position = position };
+    }
+
+    public override Task CommitAsync(FileStream written)
+    {
+        DiskFlush.File(written);
+        DiskFlush.Folder(Folder);
+        return Task.CompletedTask;
+    }
+
+    public override string ReadText() => File.ReadAllText(Text);
+
+    public override void Replace(byte[] content, bool isPrivate)
+    {
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
+        if (isPrivate && !OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        }
+
+        using (var file = new FileStream($"{Text}.new", options))
+        {
+            file.Write(content);
+            DiskFlush.File(file);
+        }
+
+        File.Move($"{Text}.new", Text, overwrite: true);
+        DiskFlush.Folder(Folder);
+    }
+
+    public override void Truncate(long length)
+    {
+        using var file = new FileStream(Text, FileMode.Open, FileAccess.Write);
+        file.SetLength(length);
+        DiskFlush.File(file);
+    }
+
+    public override void Delete()
+    {
+        if (IsFolder)
+        {
+            Directory.Delete(Text, recursive: true);
+        }
+        else if (File.Exists(Text))
+        {
+            File.Delete(Text);
+        }
+    }
+
+    public override IDisposable Lock() => new FileStream(Text, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+
+    public override string ToString() => Text;
+
+    protected override BackupPath Child(string name) => Path.Combine(Text, name);
+
+    /// <summary>A flushed file is lost in a power failure unless the names of all its directories are flushed too.</summary>
+    private static void CreateDurably(string folder)
+    {
+        if (!Directory.Exists(folder) && Path.GetDirectoryName(folder) is { } parent)
+        {
+            CreateDurably(parent);
+            Directory.CreateDirectory(folder);
+            DiskFlush.Folder(parent);
+        }
+    }
+}

@@ -1,0 +1,318 @@
+using ActorBroker.Client;
+using ActorBroker.Client.Links;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+
+namespace ActorBroker.Backup;
+
+/// <summary>One restore: writes a backup into topics that do not exist yet, or resumes an interrupted restore.</summary>
+/// <param name="admin">Retries while brokers are briefly unavailable.</param>
+/// <param name="folder">Locked for writing, because the restore's state is kept there.</param>
+internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupIo io, RestoreChoice choice)
+{
+    private RestoreState _state = null!;
+    private BackupPath _statePath = "";
+
+    /// <summary>What was copied.</summary>
+    public CopyProgress Progress { get; private set; } = new(io, 0);
+
+    /// <summary>Restores records, committed offsets and settings.</summary>
+    /// <returns>The number of restored topics, and of groups with committed offsets in them.</returns>
+    public async Task<(int Topics, int Groups)> RunAsync(CancellationToken cancellationToken)
+    {
+        var cluster = await admin.DescribeClusterAsync(ct: cancellationToken);
+        var (chosen, groups) = (choice.TopicsOf(folder.Catalog!), choice.GroupsOf(folder.Catalog!));
+        chosen = await WithoutAuditLogAsync(WithoutHeldBack(chosen), cluster, cancellationToken);
+        await TakeInventoryAsync(chosen, cancellationToken);
+        _statePath = folder.StateOf(cluster.ClusterId);
+        _state = CheckedJson.Read(_statePath, BackupJson.Default.RestoreState) ?? await NewStateAsync(cluster.ClusterId, cancellationToken);
+        var topics = await OpenAsync(chosen, cluster, cancellationToken);
+        var groupsSet = await RestoreAsync([.. topics.Where(topic => !topic.State.IsWritten)], groups, cancellationToken);
+        foreach (var topic in topics)
+        {
+            await topic.FinishAsync(admin, cancellationToken);
+            topic.State.IsDone = true;
+        }
+
+        if (topics.Count > 0) Save();
+        if (choice.HasSecurity && !_state.HasSecurity && SecurityBackup.Read(folder) is { } security)
+        {
+            try
+            {
+                await security.RestoreAsync(admin, Tell, cancellationToken);
+                _state.HasSecurity = true;
+                Save();
+            }
+            catch (BrokerException refused) when (!refused.IsRetriable)
+            {
+                Tell($"warning: users, ACLs and quotas are NOT restored: {refused.Message}; repeat the command as an administrator");
+            }
+        }
+
+        return (topics.Count, groupsSet);
+    }
+
+    /// <summary>Restores records and committed offsets.</summary>
+    private async Task<int> RestoreAsync(IReadOnlyList<RestoreTopic> topics, IReadOnlyList<BackedUpGroup> groups, CancellationToken cancellationToken)
+    {
+        if (topics.Count == 0) return 0;
+        await CheckAsync([.. topics.Where(topic => topic.Existing is null)], cancellationToken);
+        try
+        {
+            foreach (var topic in topics.Where(topic => topic.Existing is null)) await PrepareAsync(topic, cancellationToken);
+            await TellPlanAsync(topics, cancellationToken);
+            await CreateAsync(topics, cancellationToken);
+            await WriteAsync(topics, cancellationToken);
+        }
+        catch (BackupException wrong) when (topics.Any(topic => _state.Topics.Contains(topic.State)))
+        {
+            var begun = topics.Select(topic => topic.State).Where(_state.Topics.Contains).Select(topic => topic.Name);
+            throw new BackupException($"{wrong.Message}. Unfinished in the cluster: {Names([.. begun])}: repeat the command when that is fixed, or delete them", wrong);
+        }
+
+        var count = await new RestoredPositions(admin, groups).SetAsync(topics, cancellationToken);
+        foreach (var topic in topics) topic.State.IsWritten = true;
+        Save();    // before retention is set: the next run would treat deleted records as missing
+        foreach (var topic in topics.Where(topic => topic.State.KeepsOffsets)) await topic.OpenAsync(admin, cancellationToken);
+        await RestoredMarks.WriteAsync(admin, topics, cancellationToken);    // after the save: the next run would mistake the marks for restored records
+        return count;
+    }
+
+    /// <returns>The topics in the order of their creation.</returns>
+    private IReadOnlyList<BackedUpTopic> WithoutHeldBack(IReadOnlyList<BackedUpTopic> chosen)
+    {
+        if (chosen.Any(choice.HoldsBack))
+        {
+            Tell(choice.Prefix.Length > 0
+                ? "connectors and schemas are not restored under a prefix, where their ACLs do not protect them, unless --topics names their topics"
+                : $"connectors are not restored, as they would start at once: when the old ones have stopped, restore them with --topics '{OwnNames.ConnectPrefix}*'");
+        }
+
+        return [.. chosen.Where(topic => !choice.HoldsBack(topic)).OrderBy(topic => NodesTopics.StartsConnectors(topic.Name))];
+    }
+
+    /// <summary>A cluster with an audit log creates that topic at the first authentication, and recreates it when it is deleted.</summary>
+    private async Task<IReadOnlyList<BackedUpTopic>> WithoutAuditLogAsync(IReadOnlyList<BackedUpTopic> chosen, ClusterDescription cluster, CancellationToken cancellationToken)
+    {
+        var nodes = await admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken).OrNothingAsync();
+        var name = nodes?.Values.SelectMany(settings => settings).FirstOrDefault(setting => setting.Name == "audit.topic")?.Value;
+        var logs = chosen.Where(topic => name is [_, ..] && (choice.NameOf(topic) == name || choice.NameOf(topic) == OwnNames.Audit)).ToArray();
+        foreach (var log in logs)
+        {
+            Tell($"{log.Label} is not restored, as this cluster writes its own audit log to {name}: --topics {log.Label} --prefix old- puts it beside that");
+        }
+
+        return [.. chosen.Except(logs)];
+    }
+
+    private async Task<RestoreState> NewStateAsync(string cluster, CancellationToken cancellationToken)
+    {
+        var producer = await admin.NewProducerAsync(ct: cancellationToken);
+        return new RestoreState { Cluster = cluster, ProducerId = producer.Id, ProducerEpoch = producer.Epoch };
+    }
+
+    /// <summary>The topics that are still to be restored or finished.</summary>
+    /// <exception cref="BackupException">A topic of the same name exists, and no restore created it.</exception>
+    private async Task<IReadOnlyList<RestoreTopic>> OpenAsync(IReadOnlyList<BackedUpTopic> chosen, ClusterDescription cluster, CancellationToken cancellationToken)
+    {
+        var there = (await admin.ListTopicsAsync(withInternal: true, ct: cancellationToken)).ToDictionary(topic => topic.Name, StringComparer.Ordinal);
+        List<RestoreTopic> topics = [];
+        List<string> taken = [], done = [];
+        foreach (var entry in chosen)
+        {
+            var name = choice.NameOf(entry);
+            var begun = _state.Topics.Find(topic => topic.Name == name);
+            if (!there.TryGetValue(name, out var existing))
+            {
+                _state.Topics.RemoveAll(topic => topic.Name == name);    // deleted since the last run: start again
+                begun = null;
+            }
+            else if (begun is null || begun.Folder != entry.Folder || (begun.Id is { } id && id != existing.Id))
+            {
+                taken.Add(name);
+                continue;
+            }
+
+            var replicas = existing?.Partitions[0].Replicas.Length ?? await ReplicasAsync(name, entry.ReplicationFactor, cluster, cancellationToken);
+            if (begun is { IsDone: true }) done.Add(name);
+            else topics.Add(new RestoreTopic(entry, begun ?? new RestoredTopic { Name = name, Folder = entry.Folder }, existing, new RestoredSettings(entry, choice.Settings, replicas), replicas));
+        }
+
+        if (taken.Count > 0)
+        {
+            throw new BackupException($"the cluster has {Words.Count(taken.Count, "topic")} of such a name already: {Names(taken)}: nothing was written; delete {(taken.Count == 1 ? "it" : "them")}, choose others with --topics, or give the restored ones new names with --prefix");
+        }
+
+        if (topics.Find(topic => !topic.State.IsWritten && !topic.State.GoesOnWith(topic.Entry)) is { } cut)
+        {
+            throw new BackupException($"the backup of {cut.Entry.Name} has lost its oldest records, or was copied again, since its restore began: delete topic {cut.State.Name}, and repeat the command");
+        }
+
+        RequirePartners(topics, [.. there.Keys, .. topics.Select(topic => topic.State.Name)]);
+        if (done.Count > 0) Tell($"restored before, and left as {(done.Count == 1 ? "it is" : "they are")}: {Names(done)}");
+        return topics;
+    }
+
+    /// <summary>Checks early that each retry topic has its dead-letter topic. The cluster would object only at the end, when the settings are applied.</summary>
+    private static void RequirePartners(IEnumerable<RestoreTopic> topics, HashSet<string> names)
+    {
+        foreach (var topic in topics.Where(topic => topic.Settings.Own.ContainsKey(DeliverySettingNames.RetryDelays)))
+        {
+            if (RetryTopics.GroupOf(topic.State.Name) is { } group && RetryTopics.DeadLettersOf(group) is var letters && !names.Contains(letters))
+            {
+                throw new BackupException($"nothing was written: {topic.State.Name} is a retry topic, and needs {letters}: restore that, too, or create it first");
+            }
+        }
+    }
+
+    /// <summary>Finds data that an interrupted backup wrote beyond the catalog, without changing the folder.</summary>
+    private Task TakeInventoryAsync(IReadOnlyList<BackedUpTopic> chosen, CancellationToken cancellationToken) => Crowd.ForEachAsync(
+        chosen.SelectMany(topic => topic.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic, number), partition))),
+        (part, end) => PartitionInventory.TakeAsync(part.Folder, part.partition, isThorough: false, Tell, end),
+        cancellationToken);
+
+    /// <summary>Verifies the backup first, so that no topic is created that cannot be completed.</summary>
+    private async Task CheckAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
+    {
+        if (topics.Count > 0) Tell("verifying the backup before restoring it");
+        var parts = topics.SelectMany(topic => topic.Entry.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic.Entry, number), partition)));
+        try
+        {
+            await Crowd.ForEachAsync(parts, (part, end) => PartitionInventory.TakeAsync(part.Folder, part.partition, isThorough: true, _ => { }, end), cancellationToken);
+            foreach (var topic in topics) await DelayedBatches.CheckAsync(folder, topic.Entry, cancellationToken);
+        }
+        catch (DamagedBackupException wrong)
+        {
+            throw new BackupException($"nothing was written: {wrong.Message}. --topics restores the others; `actorbroker backup --check` finds all damage", wrong);
+        }
+    }
+
+    /// <summary>The original replication factor, or the highest that the cluster accepts. Only the cluster knows whether offline nodes count.</summary>
+    private async Task<int> ReplicasAsync(string topic, int before, ClusterDescription cluster, CancellationToken cancellationToken)
+    {
+        var replicas = Math.Min(before, cluster.Nodes.Length);
+        for (; replicas > cluster.Nodes.Count(node => !node.IsFenced); replicas--)
+        {
+            try
+            {
+                await admin.CreateTopicAsync(new NewTopic(topic, 1, replicas), isValidateOnly: true, ct: cancellationToken);
+                break;
+            }
+            catch (BrokerException refused) when (refused.Error == SessionError.InvalidReplicationFactor)
+            {
+                // Try one replica fewer.
+            }
+        }
+
+        return Math.Max(1, replicas);
+    }
+
+    private async Task TellPlanAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
+    {
+        var catalog = folder.Catalog!;
+        if (catalog.Ended is null) Tell($"warning: a backup into this folder {catalog.WhyUnfinished()}: those topics may be stale, partial or missing despite the time shown below, and committed offsets may be stale; `actorbroker backup` would complete it");
+        var partitions = topics.SelectMany(topic => topic.Entry.Partitions).ToArray();
+        DateTimeOffset[] copied = [.. topics.Select(topic => topic.Entry.AsOf ?? catalog.Begun).DefaultIfEmpty(catalog.Begun)];
+        var times = new[] { copied.Min(), copied.Max() }.Select(time => $"{time:yyyy-MM-dd HH:mm}").Distinct();
+        Tell($"restoring {Words.Count(topics.Count, "topic")} with {Words.Count(partitions.Length, "partition")}, as of {string.Join(" to ", times)} UTC: {Words.Count(partitions.Sum(partition => partition.Records), "record")}, {Words.Size(partitions.Sum(partition => partition.Bytes))}");
+        foreach (var fewer in topics.Where(topic => topic.Existing is null && topic.Replicas < topic.Entry.ReplicationFactor).GroupBy(topic => (topic.Entry.ReplicationFactor, topic.Replicas)))
+        {
+            Tell($"{Words.Count(fewer.Count(), "topic")} had {fewer.Key.ReplicationFactor} replicas, and will have {fewer.Key.Replicas}: the cluster has no more nodes; `actorbroker topics alter` changes that later");
+        }
+
+        foreach (var same in topics.SelectMany(topic => topic.State.Added, (topic, added) => (topic.State.Name, added)).GroupBy(each => each.added))
+        {
+            Tell($"setting {same.Key.Key}={same.Key.Value}, so that this cluster's default deletes no restored record, on "
+                + $"{Names([.. same.Select(each => each.Name)])}: `actorbroker topics alter` changes that later");
+        }
+
+        List<string> old = [];
+        foreach (var topic in topics)
+        {
+            var retention = IsSet(topic, RestoredRetention.Age) ? topic.Settings.RetentionMsOf(topic.Entry) : -1;
+            if (retention >= 0 && await new RestoredRetention(folder, topic.Entry, io.Clock).AgeMsAsync(cancellationToken) > retention)
+            {
+                old.Add(topic.State.Name);
+            }
+        }
+
+        if (old.Count > 0) Tell($"warning: the cluster will soon delete records that are older than retention.ms allows, in {Names(old)}: --config retention.ms=-1 keeps them");
+    }
+
+    private bool IsSet(RestoreTopic topic, string name) =>
+        topic.Settings.Own.ContainsKey(name) || choice.Settings.Any(setting => setting.Key == name);
+
+    /// <summary>Validates a new topic, and decides what depends on the cluster.</summary>
+    private async Task PrepareAsync(RestoreTopic topic, CancellationToken cancellationToken)
+    {
+        var (state, entry) = (topic.State, topic.Entry);
+        var effective = await admin.PreviewAsync(New(topic, topic.Settings.Checkable), cancellationToken);
+        state.Added = await new RestoredRetention(folder, entry, io.Clock).ChooseAsync(effective, name => IsSet(topic, name), cancellationToken);
+        state.KeepsOffsets = !choice.Renumbers && effective.ContainsKey(LinkNames.Source);
+        if (!state.KeepsOffsets && !choice.Renumbers) Tell($"the offsets of {state.Name} restart at 0: this cluster cannot keep them");
+        if (!state.KeepsOffsets && entry.Delayed.Count > 0) Tell($"warning: the pending delayed records of {state.Name} are NOT restored");
+    }
+
+    private static NewTopic New(RestoreTopic topic, Dictionary<string, string> settings) =>
+        new(topic.State.Name, topic.Entry.Partitions.Count, topic.Replicas, settings);
+
+    private async Task CreateAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
+    {
+        RestoreTopic[] missing = [.. topics.Where(topic => topic.Existing is null)];
+        _state.Topics.AddRange(missing.Select(topic => topic.State));
+        Save();    // first: the next run refuses an existing topic that is not in the state
+        foreach (var topic in missing) await admin.CreateTopicAsync(New(topic, topic.FirstSettings), ct: cancellationToken);
+        foreach (var topic in topics.Where(topic => topic.Existing?.Partitions.Length < topic.Entry.Partitions.Count))    // a later backup added partitions
+        {
+            await admin.AddPartitionsAsync(topic.State.Name, topic.Entry.Partitions.Count, ct: cancellationToken);
+        }
+
+        var made = (await admin.ListTopicsAsync(ct: cancellationToken)).ToDictionary(topic => topic.Name, StringComparer.Ordinal);
+        foreach (var topic in topics)
+        {
+            var (name, count) = (topic.State.Name, topic.Entry.Partitions.Count);
+            var listed = made.GetValueOrDefault(name);
+            var current = listed?.Partitions.Length >= count ? listed : await TargetTopics.AwaitAsync(admin, name, count, cancellationToken);
+            topic.State.Id ??= current.Id;
+        }
+
+        Save();
+    }
+
+    private async Task WriteAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
+    {
+        foreach (var topic in topics)
+        {
+            topic.Parts = [.. topic.Entry.Partitions.Select((partition, number) => new RestorePart(
+                folder.FolderOf(topic.Entry, number), partition, new TargetPartition(admin, new TopicPartition(topic.State.Name, number), _state.Producer), _state.Producer)
+            {
+                SameOffsets = topic.State.KeepsOffsets ? new SameOffsetsRestore(admin, folder, topic, number) : null,
+            })];
+        }
+
+        RestorePart[] parts = [.. topics.SelectMany(topic => topic.Parts)];
+        await Crowd.ForEachAsync(topics.Where(topic => topic.Existing is not null).SelectMany(topic => topic.Parts), (part, end) => part.ResumeAsync(end), cancellationToken);
+        var there = parts.Sum(part => part.Resumed);
+        if (there > 0) Tell($"resuming after {Words.Count(there, "record")} that an earlier run restored");
+        Progress = new CopyProgress(io, parts.Sum(part => part.Stored.Records) - there);
+        using var progress = Progress;
+        foreach (var turn in topics.GroupBy(topic => NodesTopics.StartsConnectors(topic.State.Name)).OrderBy(turn => turn.Key))
+        {
+            await Crowd.ForEachAsync(turn.SelectMany(topic => topic.Parts), (part, end) => part.WriteAsync(Progress.Add, end), cancellationToken);
+        }
+
+        // Only the transaction markers of delayed records bring the old cluster's producer ids along.
+        foreach (var topic in topics.Where(topic => topic.State.KeepsOffsets && topic.Entry.Delayed.Count > 0))
+        {
+            var id = topic.State.Id ?? (await TargetTopics.DescribeAsync(admin, topic.State.Name, cancellationToken)).Id;
+            long[] ends = [.. topic.Parts.Select((part, number) => topic.Entry.Delayed.ContainsKey(number) ? part.SameOffsets!.End : 0)];
+            topic.State.Added[LinkNames.Promotion] = new LinkPromotion(id, Guid.Empty, 0, ends).ToString();
+        }
+    }
+
+    private void Save() => CheckedJson.Write(_statePath, _state, BackupJson.Default.RestoreState);
+
+    private void Tell(string line) => Progress.Tell(line);
+
+    private static string Names(List<string> names) => $"{string.Join(", ", names.Take(20))}{(names.Count > 20 ? ", …" : "")}";
+}

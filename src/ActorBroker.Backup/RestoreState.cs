@@ -1,0 +1,77 @@
+using System.Text.Json.Serialization;
+using ActorBroker.Client;
+
+namespace ActorBroker.Backup;
+
+/// <summary>The content of <c>restore-CLUSTER.json</c>, which lets a restore resume. A partition's progress is read from the partition itself: see <see cref="TargetPartition"/>.</summary>
+internal sealed class RestoreState
+{
+    /// <summary>The id of the target cluster.</summary>
+    public required string Cluster { get; init; }
+
+    /// <summary>The producer that writes the records, the same in all runs.</summary>
+    public required long ProducerId { get; init; }
+
+    public required short ProducerEpoch { get; init; }
+
+    public List<RestoredTopic> Topics { get; init; } = [];
+
+    /// <summary>Users, ACLs and quotas are restored, so a later run must not bring back what was removed since.</summary>
+    public bool HasSecurity { get; set; }
+
+    [JsonIgnore]
+    public ProducerIdentity Producer => new(ProducerId, ProducerEpoch);
+}
+
+/// <summary>A topic that a restore has created, or was about to create.</summary>
+internal sealed class RestoredTopic
+{
+    /// <summary>The name in the target cluster.</summary>
+    public required string Name { get; init; }
+
+    /// <summary>See <see cref="BackedUpTopic.Folder"/>.</summary>
+    public required string Folder { get; init; }
+
+    /// <summary>Null until the creation is confirmed. The topic may exist nevertheless.</summary>
+    public Guid? Id { get; set; }
+
+    /// <summary>Each partition's first backed-up offset, from which ranks are counted; −1 if it had no records.</summary>
+    public List<long> Starts { get; set; } = [];
+
+    /// <summary>Which copy of each partition is restored. Another copy has other records: see <see cref="BackedUpPartition.Copies"/>.</summary>
+    public List<int> Copies { get; set; } = [];
+
+    /// <summary>It is written by <see cref="SameOffsetsRestore"/>; otherwise its offsets restart at 0.</summary>
+    public bool KeepsOffsets { get; set; }
+
+    /// <summary>Final settings that the restore has chosen, in addition to the topic's own.</summary>
+    public Dictionary<string, string> Added { get; set; } = [];
+
+    /// <summary>Identifies the backup's delayed records; null until the restore has begun.</summary>
+    public long? DelayedChecksum { get; set; }
+
+    /// <summary>Records and committed offsets are restored; only the settings may be missing.</summary>
+    public bool IsWritten { get; set; }
+
+    /// <summary>Records, committed offsets and settings are restored. Later runs leave the topic alone.</summary>
+    public bool IsDone { get; set; }
+
+    /// <summary>Records the backup's current state, if the restore can resume from it.</summary>
+    /// <returns>False, without any change, if the backup no longer begins with the records that may already be restored.</returns>
+    public bool GoesOnWith(BackedUpTopic entry)
+    {
+        for (var number = 0; number < Math.Min(Starts.Count, entry.Partitions.Count); number++)
+        {
+            var partition = entry.Partitions[number];
+            if (Starts[number] >= 0 && (StartOf(partition), partition.Copies) != (Starts[number], Copies.ElementAtOrDefault(number))) return false;
+        }
+
+        var delayed = entry.Delayed.Values.Sum(file => (long)file.Checksum);
+        if (KeepsOffsets && DelayedChecksum != delayed) return false;
+        DelayedChecksum = delayed;
+        (Starts, Copies) = ([.. entry.Partitions.Select(StartOf)], [.. entry.Partitions.Select(partition => partition.Copies)]);
+        return true;
+    }
+
+    private static long StartOf(BackedUpPartition partition) => partition.Files is [var first, ..] ? first.From : -1;
+}

@@ -1,0 +1,27 @@
+using ActorBroker.Client;
+
+namespace ActorBroker.Backup;
+
+/// <summary>A topic that a <see cref="RestoreRun"/> is restoring.</summary>
+/// <param name="Existing">The topic as an earlier run created it, or null if it must be created.</param>
+/// <param name="Replicas">The replication factor: the original one, limited to the number of nodes.</param>
+internal sealed record RestoreTopic(BackedUpTopic Entry, RestoredTopic State, TopicDescription? Existing, RestoredSettings Settings, int Replicas)
+{
+    /// <summary>Indexed by partition; set once the topic exists.</summary>
+    public IReadOnlyList<RestorePart> Parts { get; set; } = [];
+
+    /// <summary>What the topic is created with.</summary>
+    public Dictionary<string, string> FirstSettings => !State.KeepsOffsets ? Settings.WhileWritten
+        : new(Settings.WhileWritten) { [LinkNames.Source] = SameOffsetsRestore.Token, [RestoredRetention.Policy] = "delete" };
+
+    /// <summary>Makes the topic writable, without its retention.</summary>
+    public Task OpenAsync(BrokerAdmin admin, CancellationToken ct) => admin.AlterConfigsAsync(
+        State.Name, State.Added.Where(setting => setting.Key == LinkNames.Promotion).ToDictionary(), [LinkNames.Source], ct: ct);
+
+    /// <summary>Gives the topic its final settings.</summary>
+    public Task FinishAsync(BrokerAdmin admin, CancellationToken ct)
+    {
+        var final = Settings.Own.UnionBy(State.Added, setting => setting.Key).ToDictionary();
+        return admin.AlterConfigsAsync(State.Name, final, [.. Settings.Reset.Union(FirstSettings.Keys).Except(final.Keys)], ct: ct);
+    }
+}

@@ -1,0 +1,62 @@
+using System.Globalization;
+using ActorBroker.Messages.Delivery;
+
+namespace ActorBroker.Backup;
+
+/// <summary>The settings of a restored topic. During the restore it accepts every batch of the backup and deletes nothing; afterwards it gets its final settings.</summary>
+internal sealed class RestoredSettings
+{
+    private const string InSyncMin = "min.insync.replicas";
+    private const string BatchBytesMax = "max.message.bytes";
+
+    /// <summary>What every broker allows by default.</summary>
+    private const int BatchBytesMaxMin = ByteSizes.MiB;
+
+    /// <summary>Settings that refer to nodes of the source cluster.</summary>
+    private static readonly string[] OfNodes = ["leader.replication.throttled.replicas", "follower.replication.throttled.replicas"];
+
+    /// <summary>Settings that would reject, change or delete old records, and are therefore applied last.</summary>
+    private static readonly string[] Later =
+    [
+        "cleanup.policy", "message.timestamp.type", "message.timestamp.before.max.ms", "message.timestamp.difference.max.ms", "retention.ms", "retention.bytes",
+    ];
+
+    /// <param name="changes">The user's overrides. An empty value selects the cluster's default.</param>
+    /// <param name="replicas">The replication factor in the target cluster.</param>
+    public RestoredSettings(BackedUpTopic topic, IEnumerable<KeyValuePair<string, string>> changes, int replicas)
+    {
+        Own = topic.Settings.Where(setting => !OfNodes.Contains(setting.Key) && !LinkNames.IsSetting(setting.Key))
+            .ToDictionary(StringComparer.Ordinal);
+        foreach (var (name, value) in changes)
+        {
+            if (value.Length == 0) Own.Remove(name);
+            else Own[name] = value;
+        }
+
+        if (Own.TryGetValue(InSyncMin, out var least) && int.TryParse(least, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > replicas)
+        {
+            Own[InSyncMin] = $"{replicas}";
+        }
+
+        var largest = topic.Partitions.SelectMany(partition => partition.Files).Select(file => file.LargestBatch).Append(BatchBytesMaxMin).Max();
+        WhileWritten = Own.Where(setting => !Later.Contains(setting.Key) && !DeliverySettingNames.MakesWait(setting.Key))
+            .ToDictionary(StringComparer.Ordinal);
+        WhileWritten["retention.ms"] = WhileWritten["retention.bytes"] = "-1";
+        WhileWritten[BatchBytesMax] = $"{Math.Max(largest, int.TryParse(Own.GetValueOrDefault(BatchBytesMax), NumberStyles.None, CultureInfo.InvariantCulture, out var max) ? max : 0)}";
+    }
+
+    /// <summary>The final settings.</summary>
+    public Dictionary<string, string> Own { get; }
+
+    /// <summary>The settings that the cluster can validate before any topic exists. A retry topic's would need its dead-letter topic.</summary>
+    public Dictionary<string, string> Checkable => Own.Where(setting => !DeliverySettingNames.MakesWait(setting.Key)).ToDictionary(StringComparer.Ordinal);
+
+    public Dictionary<string, string> WhileWritten { get; }
+
+    /// <summary>The settings that are reset to the cluster's defaults at the end.</summary>
+    public IReadOnlyCollection<string> Reset => [.. WhileWritten.Keys.Where(name => !Own.ContainsKey(name))];
+
+    /// <summary>The final retention in ms, as far as it is known; −1 for no limit.</summary>
+    public long RetentionMsOf(BackedUpTopic topic) =>
+        long.TryParse(Own.GetValueOrDefault("retention.ms"), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var own) ? own : topic.RetentionMs;
+}

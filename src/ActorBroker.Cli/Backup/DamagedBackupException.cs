@@ -1,4 +1,0 @@
-namespace ActorBroker.Cli.Backup;
-
-/// <summary>A backup file is missing or has changed since it was written.</summary>
-internal sealed class DamagedBackupException(string message) : CliException(message);
