@@ -1,3 +1,4 @@
+using ActorBroker.Connect.Columnar;
 using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Tables;
 using static ActorBroker.Query.SqlEngine;
@@ -50,6 +51,6 @@ internal static class TableView
     {
         DataKind.Row => $"STRUCT({string.Join(", ", column.Children.Select(field => $"{Identifier(field.Name)} {TypeOf(field)}"))})",
         DataKind.Array => $"{TypeOf(column.Children[0])}[]",
-        _ => Column.NameOf(column.Type),
+        _ => IcebergSchema.NameOf(column.Type),
     };
 }

@@ -110,7 +110,7 @@ internal sealed class ExternalCatalog(RestCatalogOptions options) : IDisposable
         }
 
         // A catalog renumbers the columns of a new table. The record columns keep their IDs that way; the other columns are added later.
-        var schema = Column.ToStruct(Column.OfRecord);
+        var schema = IcebergSchema.ToStruct(IcebergSchema.RecordColumns);
         schema[SchemaId] = 0;
         var table = new JsonObject
         {

@@ -63,7 +63,7 @@ internal sealed class LakeSink : SinkConnector
             {
                 using var content = new MemoryStream();
                 if (type is null) WriteLines(file, content);
-                else await ParquetFile.WriteAsync(type.Fields, column => ValuesOf(column, file), content, ct);
+                else await LakeFile.WriteAsync(type.Fields, file.Count(), column => ValuesOf(column, file), content, ct);
                 await PutAsync($"{changes.Key}/{file.Key}", content, ct);
             }
         }
@@ -126,7 +126,7 @@ internal sealed class LakeSink : SinkConnector
     {
         if (_published.GetValueOrDefault(target) == type) return;
         using var content = new MemoryStream();
-        await ParquetFile.WriteAsync(type.Fields, null, content, ct);
+        await LakeFile.WriteAsync(type.Fields, 0, _ => [], content, ct);
         await PutAsync($"{target}/{PeriodOf(DateTimeOffset.UnixEpoch.AddDays(-1))}/schema.parquet", content, ct);
         _published[target] = type;
     }

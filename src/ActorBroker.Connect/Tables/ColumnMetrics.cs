@@ -1,4 +1,5 @@
 using System.Numerics;
+using ActorBroker.Connect.Columnar;
 using ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Connect.Tables;

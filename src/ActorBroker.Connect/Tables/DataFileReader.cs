@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
+using ActorBroker.Connect.Columnar;
 using ActorBroker.Connect.Rows;
 using Parquet;
 using Parquet.Data;

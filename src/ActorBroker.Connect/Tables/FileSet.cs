@@ -1,3 +1,5 @@
+using ActorBroker.Connect.Columnar;
+
 namespace ActorBroker.Connect.Tables;
 
 /// <summary>The files of the table, including the changes for the next snapshot, and the manifests that list them.</summary>
@@ -79,7 +81,7 @@ internal sealed class FileSet(TableFolder folder)
         List<ManifestEntry> entries = [.. Added.Where(file => file.Target is not null == hasDeletes)
             .Select(file => new ManifestEntry(EntryStatus.Added, snapshotId, table.NextSequence, file))];
         if (entries.Count == 0 && _outdated.All(manifest => manifest.HasDeletes != hasDeletes)) return;
-        var kinds = Column.KindsOf(Column.FromStruct(table.Schema));
+        var kinds = Column.KindsOf(IcebergSchema.FromStruct(table.Schema));
         foreach (var old in _manifests.FindAll(manifest => manifest.HasDeletes == hasDeletes))
         {
             if (old.LiveFiles == ManifestFilesMax && !_outdated.Contains(old)) continue;

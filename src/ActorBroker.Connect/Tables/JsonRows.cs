@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using ActorBroker.Connect.Columnar;
 using ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Connect.Tables;
@@ -105,7 +106,7 @@ internal sealed class JsonRows(RowBuffer buffer)
                 var text = json[start..(int)reader.BytesConsumed];
                 if (column.Kind == DataKind.String) column.SetBytes(row, text);
                 else if (column.Children.Count == 0) ScalarCells.Parse(column, row, Encoding.UTF8.GetString(text));
-                else throw new FormatException($"its column is a {Column.NameOf(column.Type)}, which needs a record with a schema");
+                else throw new FormatException($"its column is a {IcebergSchema.NameOf(column.Type)}, which needs a record with a schema");
                 break;
         }
     }

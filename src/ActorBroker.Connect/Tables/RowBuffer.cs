@@ -1,3 +1,4 @@
+using ActorBroker.Connect.Columnar;
 using ActorBroker.Connect.Rows;
 
 namespace ActorBroker.Connect.Tables;
@@ -24,7 +25,7 @@ internal sealed class RowBuffer
     {
         Root = new(new Column(0, "", DataType.Of(DataKind.Row)) { Children = columns }, _arena);
         _lastId = Column.LastIdOf(columns);
-        foreach (var child in Root.Children.Skip(Column.OfRecord.Count)) Index(Root, child);
+        foreach (var child in Root.Children.Skip(IcebergSchema.RecordColumns.Count)) Index(Root, child);
     }
 
     public ColumnVector Root { get; }
@@ -70,7 +71,7 @@ internal sealed class RowBuffer
         }
 
         // SQL engines ignore the case of names, and no column may be named like the partition field.
-        var name = ColumnsOf(parent, source).Count == 0 ? source : $"{source}_{Column.NameOf(type).Split('(')[0]}";
+        var name = ColumnsOf(parent, source).Count == 0 ? source : $"{source}_{IcebergSchema.NameOf(type).Split('(')[0]}";
         name = name.Replace('.', '_');    // readers index columns by their dotted paths, and refuse a table in which two are equal
         while (name is "" or "_timestamp_day" or "_timestamp_hour"
             || parent.Children.Exists(other => other.Name.Equals(name, StringComparison.OrdinalIgnoreCase)))

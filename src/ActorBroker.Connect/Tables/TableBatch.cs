@@ -1,5 +1,6 @@
 using System.Text;
 using ActorBroker.Connect.Codecs;
+using ActorBroker.Connect.Columnar;
 using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Schemas;
 using Record = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
@@ -29,7 +30,7 @@ internal sealed class TableBatch
         var declared = TableNames.ParseColumns(layout.IsRaw ? "_value:binary" : layout.Columns)!;
         foreach (var (name, type) in declared.Where(column => Rows.ColumnsOf(Rows.Root, column.Name).Count == 0))
         {
-            Rows.AddColumn(Rows.Root, name, Column.ScalarOf(type));
+            Rows.AddColumn(Rows.Root, name, IcebergSchema.ScalarOf(type));
         }
 
         _rawValue = layout.IsRaw ? Rows.Root.Children[^1] : null;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorBroker.Connect.Columnar;
 
 namespace ActorBroker.Connect.Tables;
 
@@ -58,7 +59,7 @@ internal sealed class TableMetadata(JsonNode json)
               "format-version": 2, "table-uuid": "{{id}}", "last-sequence-number": 0, "last-updated-ms": 0, "schemas": [],
               "default-spec-id": 0, "last-partition-id": {{PartitionFieldId}},
               "partition-specs": [{"spec-id": 0, "fields": [{"name": "_timestamp_{{unit}}", "transform": "{{unit}}",
-                "source-id": {{Column.TimestampId}}, "field-id": {{PartitionFieldId}} }]}],
+                "source-id": {{IcebergSchema.TimestampId}}, "field-id": {{PartitionFieldId}} }]}],
               "default-sort-order-id": 0, "sort-orders": [{"order-id": 0, "fields": []}],
               "current-snapshot-id": -1, "refs": {}, "snapshots": [], "snapshot-log": [], "metadata-log": []
             }
@@ -66,13 +67,13 @@ internal sealed class TableMetadata(JsonNode json)
         created["location"] = location;
         created["properties"] = new JsonObject { [TopicProperty] = options.Topic, [TopicIdProperty] = $"{options.TopicId}" };
         var metadata = new TableMetadata(created) { Layout = options.Layout };
-        metadata.SetColumns(Column.OfRecord);
+        metadata.SetColumns(IcebergSchema.RecordColumns);
         return metadata;
     }
 
     public void SetColumns(IReadOnlyList<Column> columns)
     {
-        var schema = Column.ToStruct(columns);
+        var schema = IcebergSchema.ToStruct(columns);
         if (Schemas.Count > 0 && JsonNode.DeepEquals(schema["fields"], Schema["fields"])) return;
         var id = Schemas.Count == 0 ? 0 : (int)Schema["schema-id"]! + 1;
         (schema["schema-id"], json["current-schema-id"], json["last-column-id"]) = (id, id, Column.LastIdOf(columns));

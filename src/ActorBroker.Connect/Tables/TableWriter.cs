@@ -1,5 +1,6 @@
 using System.IO.Hashing;
 using System.Text.Json.Nodes;
+using ActorBroker.Connect.Columnar;
 
 namespace ActorBroker.Connect.Tables;
 
@@ -17,7 +18,7 @@ internal sealed class TableWriter : IDisposable
     private TableWriter(TableSite site, TableFolder folder, TableMetadata metadata, TimeProvider clock)
     {
         (_site, Folder, Metadata, _clock, _files) = (site, folder, metadata, clock, new FileSet(folder));
-        (_keys, Columns, Offsets) = (new(site, folder, _files), Column.FromStruct(metadata.Schema), metadata.Offsets);
+        (_keys, Columns, Offsets) = (new(site, folder, _files), IcebergSchema.FromStruct(metadata.Schema), metadata.Offsets);
     }
 
     public TableFolder Folder { get; }
@@ -94,7 +95,7 @@ internal sealed class TableWriter : IDisposable
     public async Task<TableCommit> PrepareAsync(TimeSpan snapshotRetention, CancellationToken ct)
     {
         Metadata.Touch(NowMs);
-        var hasPromotions = Column.KindsOf(Column.FromStruct(Metadata.Schema)).Except(Column.KindsOf(Columns)).Any();
+        var hasPromotions = Column.KindsOf(IcebergSchema.FromStruct(Metadata.Schema)).Except(Column.KindsOf(Columns)).Any();
         Metadata.SetColumns(Columns);
         if (_hasRecords || _hasMerges)
         {
@@ -159,7 +160,7 @@ internal sealed class TableWriter : IDisposable
         using var content = new MemoryStream((int)expectedBytes);
         var writer = new DataFileWriter(Columns, content, hasKeys: Metadata.Layout.Mode == TableMode.Upsert);
         await fill(writer);
-        var statistics = await writer.CompleteAsync();
+        var statistics = await writer.CompleteAsync(ct);
         var url = await Folder.AddAsync(TableFolder.Data, ".parquet", content, ct);
         var file = new TableFile(url, partition, writer.RowCount, content.Length) { Statistics = statistics };
         if (!writer.Keys.IsEmpty) await _keys.AddAsync(file, writer.Keys.ToArray(), ct);

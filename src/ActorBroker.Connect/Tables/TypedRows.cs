@@ -1,3 +1,4 @@
+using ActorBroker.Connect.Columnar;
 using ActorBroker.Connect.Lake;
 using ActorBroker.Connect.Rows;
 

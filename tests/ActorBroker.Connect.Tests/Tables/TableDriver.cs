@@ -1,6 +1,7 @@
 using System.Text;
 using ActorBroker.Client;
 using ActorBroker.Connect.Codecs;
+using ActorBroker.Connect.Columnar;
 using ActorBroker.Connect.Rows;
 using ActorBroker.Connect.Tables;
 using ActorBroker.Log;
@@ -61,7 +62,8 @@ internal sealed class TableDriver(IObjectStore store, TableLayout? layout = null
     public async Task<string> ColumnsAsync()
     {
         using var table = await OpenAsync();
-        return string.Join(", ", table.Columns.Skip(Column.OfRecord.Count).Select(each => $"{each.Name} {Column.NameOf(each.Type)}"));
+        var columns = table.Columns.Skip(IcebergSchema.RecordColumns.Count);
+        return string.Join(", ", columns.Select(each => $"{each.Name} {IcebergSchema.NameOf(each.Type)}"));
     }
 
     /// <returns>The values of <see cref="ColumnsAsync"/>, by partition and offset.</returns>
@@ -71,7 +73,7 @@ internal sealed class TableDriver(IObjectStore store, TableLayout? layout = null
         SortedDictionary<(long, long), string> found = [];
         await table.ScanAsync(table.Files.Where(file => file.Target is null), (buffer, rows) =>
         {
-            var columns = buffer.Root.Children.Skip(Column.OfRecord.Count);
+            var columns = buffer.Root.Children.Skip(IcebergSchema.RecordColumns.Count);
             foreach (var row in rows) found.Add((buffer.Partition[row], buffer.Offset[row]), Show(columns, row));
             return Task.CompletedTask;
         }, default);

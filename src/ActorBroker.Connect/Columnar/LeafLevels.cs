@@ -1,6 +1,6 @@
 using ActorBroker.Connect.Rows;
 
-namespace ActorBroker.Connect.Tables;
+namespace ActorBroker.Connect.Columnar;
 
 /// <summary>Converts one scalar column between slots and Parquet's definition and repetition levels.</summary>
 /// <remarks>Each field on the column's path adds one definition level, and a list a second one if it is not empty.</remarks>

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using System.Text;
 using ActorBroker.Connect.Rows;
 
-namespace ActorBroker.Connect.Tables;
+namespace ActorBroker.Connect.Columnar;
 
 /// <summary>One column's values in memory, in slots of 64 bits. A slot that was never set is null.</summary>
 /// <remarks>A slot holds an integer, days or microseconds, the bits of a double, a handle of the arena, or a list's range of element

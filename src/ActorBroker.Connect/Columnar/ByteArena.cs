@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 
-namespace ActorBroker.Connect.Tables;
+namespace ActorBroker.Connect.Columnar;
 
 /// <summary>The memory of a batch: chunks with its variable-length values, and the pages of its columns.</summary>
 /// <remarks>A handle has 19 bits for the chunk, 16 for the start in it and 29 for the length.</remarks>
 internal sealed class ByteArena
 {
+    /// <summary>The limit of each of the two pools, which is the size of a full table batch.</summary>
+    private const int PooledBytesMax = 32 * ByteSizes.MiB;
     private const int LengthBits = 29, StartBits = 16, ChunkBytes = 1 << StartBits, PageBytes = ColumnVector.PageLength * sizeof(long);
 
     /// <summary>Pooled, because a batch survives several garbage collections, which would copy it and pause the broker.</summary>
@@ -46,8 +48,8 @@ internal sealed class ByteArena
     public void Release()
     {
         var chunks = _chunks.Where(chunk => chunk.Length == ChunkBytes);
-        foreach (var chunk in chunks.Take((RowBuffer.BytesMax / ChunkBytes) - FreeChunks.Count)) FreeChunks.Enqueue(chunk);
-        foreach (var page in _pages.Take((RowBuffer.BytesMax / PageBytes) - FreePages.Count)) FreePages.Enqueue(page);
+        foreach (var chunk in chunks.Take((PooledBytesMax / ChunkBytes) - FreeChunks.Count)) FreeChunks.Enqueue(chunk);
+        foreach (var page in _pages.Take((PooledBytesMax / PageBytes) - FreePages.Count)) FreePages.Enqueue(page);
         _chunks.Clear();
         _pages.Clear();
     }

@@ -2,7 +2,7 @@ using System.Reflection;
 using Parquet;
 using Parquet.Meta;
 
-namespace ActorBroker.Connect.Lake;
+namespace ActorBroker.Connect.Columnar;
 
 /// <summary>Corrects the footer that Parquet.Net is about to write, which its API does not expose.</summary>
 internal static class ParquetFooter

@@ -3,17 +3,20 @@ using Parquet.Meta;
 using Parquet.Schema;
 using Leaf = Parquet.Schema.DataField;
 
-namespace ActorBroker.Connect.Tables;
+namespace ActorBroker.Connect.Columnar;
 
-/// <summary>Iceberg's mapping to Parquet. The library sees only physical types; logical types and field IDs go into the footer.</summary>
+/// <summary>Maps columns to Parquet as Iceberg specifies. The library sees only physical types; the footer gets the rest.</summary>
 /// <remarks>That keeps text in UTF-8 and times in microseconds, and gives IDs to structs and lists, which the library cannot.</remarks>
 internal static class ParquetTypes
 {
-    public static Field PhysicalField(Column column) => column.Type switch
+    /// <param name="hasFixedLengthDecimals">Whether decimals of up to 18 digits are byte arrays too, instead of integers.</param>
+    public static Field PhysicalField(Column column, bool hasFixedLengthDecimals) => column.Type switch
     {
-        { Kind: DataKind.Row } => new StructField(column.Name, [.. column.Children.Select(PhysicalField)]),
-        { Kind: DataKind.Array } => new ListField(column.Name, PhysicalField(column.Children[0])),
-        { Kind: DataKind.Decimal, Precision: > 18 } wide => new BigDecimalDataField(column.Name, wide.Precision, wide.Scale, true),
+        { Kind: DataKind.Row } =>
+            new StructField(column.Name, [.. column.Children.Select(child => PhysicalField(child, hasFixedLengthDecimals))]),
+        { Kind: DataKind.Array } => new ListField(column.Name, PhysicalField(column.Children[0], hasFixedLengthDecimals)),
+        { Kind: DataKind.Decimal } number when hasFixedLengthDecimals || number.Precision > 18 =>
+            new BigDecimalDataField(column.Name, number.Precision, number.Scale, true),
         var scalar => new Leaf(column.Name, PhysicalType(scalar), isNullable: true, isArray: false),
     };
 
@@ -24,7 +27,7 @@ internal static class ParquetTypes
         {
             var element = elements[at];
             at += column.Type.Kind == DataKind.Array ? 2 : 1;
-            element.FieldId = column.Id;
+            if (column.Id > 0) element.FieldId = column.Id;
             if (column.Children.Count == 0) (element.LogicalType, element.ConvertedType) = LogicalTypeOf(column.Type);
             if (column.Type.Kind == DataKind.Decimal) (element.Precision, element.Scale) = (column.Type.Precision, column.Type.Scale);
             Annotate(column.Children, elements, ref at);
