@@ -6,8 +6,8 @@ using ActorBroker.Objects;
 using ActorBroker.Storage;
 using Akka.Configuration;
 using Connect::ActorBroker.Connect;
-using Connect::ActorBroker.Connect.Catalogs;
-using Connect::ActorBroker.Connect.Tables;
+using Connect::ActorBroker.Tables;
+using Connect::ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Node;
 

@@ -4,7 +4,7 @@ using ActorBroker.Client.Connectors;
 using ActorBroker.Messages.Configuration;
 using Akka.Configuration;
 using Connect::ActorBroker.Connect;
-using Connect::ActorBroker.Connect.Catalogs;
+using Connect::ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Node;
 

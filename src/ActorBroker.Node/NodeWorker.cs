@@ -3,8 +3,8 @@ extern alias Connect;
 using ActorBroker.Storage;
 using Akka.Event;
 using Connect::ActorBroker.Connect;
-using Connect::ActorBroker.Connect.Catalogs;
-using Connect::ActorBroker.Connect.Tables;
+using Connect::ActorBroker.Tables;
+using Connect::ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Node;
 

@@ -1,7 +1,7 @@
 extern alias Connect;
 
 using ActorBroker.Messages.Configuration;
-using Connect::ActorBroker.Connect.Catalogs;
+using Connect::ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Node;
 

@@ -5,7 +5,7 @@ using ActorBroker.Client.Connectors;
 using ActorBroker.Cluster;
 using ActorBroker.Topics;
 using Akka.Event;
-using Connect::ActorBroker.Connect.Tables;
+using Connect::ActorBroker.Tables;
 
 namespace ActorBroker.Node;
 

@@ -1,8 +1,8 @@
 using ActorBroker.Cli;
 using ActorBroker.Cli.Commands;
 using ActorBroker.Client;
-using ActorBroker.Connect.Catalogs;
 using ActorBroker.Objects;
+using ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Query;
 

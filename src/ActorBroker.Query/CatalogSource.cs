@@ -6,7 +6,7 @@ using ActorBroker.Cli.Commands;
 using ActorBroker.Cli.Input;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
-using ActorBroker.Connect.Catalogs;
+using ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Query;
 

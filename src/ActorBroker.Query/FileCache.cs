@@ -1,6 +1,6 @@
 using System.Buffers;
-using ActorBroker.Connect.Catalogs;
 using ActorBroker.Log.Files;
+using ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Query;
 

@@ -1,6 +1,6 @@
 using ActorBroker.Cli;
 using ActorBroker.Client;
-using ActorBroker.Connect.Catalogs;
+using ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Query;
 

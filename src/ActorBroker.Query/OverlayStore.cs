@@ -1,5 +1,5 @@
-using ActorBroker.Connect.Catalogs;
 using ActorBroker.Objects;
+using ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Query;
 

@@ -4,9 +4,9 @@ using ActorBroker.Cli.Input;
 using ActorBroker.Cli.Output;
 using ActorBroker.Client;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Catalogs;
 using ActorBroker.Connect.Codecs;
-using ActorBroker.Connect.Tables;
+using ActorBroker.Tables;
+using ActorBroker.Tables.Catalogs;
 using DuckDB.NET.Data;
 
 namespace ActorBroker.Query;

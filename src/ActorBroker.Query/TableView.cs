@@ -1,6 +1,6 @@
 using ActorBroker.Connect.Columnar;
 using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Tables;
+using ActorBroker.Tables;
 using static ActorBroker.Query.SqlEngine;
 
 namespace ActorBroker.Query;

@@ -8,7 +8,7 @@ using ActorBroker.Messages;
 using ActorBroker.Objects;
 using ActorBroker.Sessions.Rights;
 using ActorBroker.Topics;
-using Connect::ActorBroker.Connect.Catalogs;
+using Connect::ActorBroker.Tables.Catalogs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

@@ -4,7 +4,7 @@ using System.Diagnostics;
 using System.Text;
 using ActorBroker.Objects;
 using Connect::ActorBroker.Connect.Codecs;
-using Connect::ActorBroker.Connect.Tables;
+using Connect::ActorBroker.Tables;
 
 namespace ActorBroker.Benchmarks.Connectors;
 

@@ -1,8 +1,8 @@
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Clients.Acceptance.Programs;
-using ActorBroker.Connect.Catalogs;
 using ActorBroker.Connect.Tests.Hosting;
 using ActorBroker.Node.Tests;
+using ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Connect.Tests.Catalogs;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
-using ActorBroker.Connect.Catalogs;
 using ActorBroker.Query;
+using ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Connect.Tests.Catalogs;
 

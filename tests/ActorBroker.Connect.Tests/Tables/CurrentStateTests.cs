@@ -1,8 +1,8 @@
 using System.IO.Compression;
 using System.Runtime.CompilerServices;
 using ActorBroker.Client;
-using ActorBroker.Connect.Tables;
 using ActorBroker.Objects;
+using ActorBroker.Tables;
 
 namespace ActorBroker.Connect.Tests.Tables;
 

@@ -1,8 +1,8 @@
 using ActorBroker.Clients.Acceptance.Programs;
 using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Tables;
 using ActorBroker.Objects;
+using ActorBroker.Tables;
 
 namespace ActorBroker.Connect.Tests.Tables;
 

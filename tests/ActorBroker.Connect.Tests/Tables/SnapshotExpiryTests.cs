@@ -1,6 +1,6 @@
-using ActorBroker.Connect.Tables;
 using ActorBroker.Log;
 using ActorBroker.Objects;
+using ActorBroker.Tables;
 
 namespace ActorBroker.Connect.Tests.Tables;
 

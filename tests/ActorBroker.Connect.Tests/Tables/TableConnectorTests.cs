@@ -2,9 +2,9 @@ using System.Text;
 using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
-using ActorBroker.Connect.Tables;
 using ActorBroker.Log;
 using ActorBroker.Objects;
+using ActorBroker.Tables;
 
 namespace ActorBroker.Connect.Tests.Tables;
 

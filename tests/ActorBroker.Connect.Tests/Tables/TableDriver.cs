@@ -3,9 +3,9 @@ using ActorBroker.Client;
 using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Columnar;
 using ActorBroker.Connect.Rows;
-using ActorBroker.Connect.Tables;
 using ActorBroker.Log;
 using ActorBroker.Objects;
+using ActorBroker.Tables;
 
 namespace ActorBroker.Connect.Tests.Tables;
 

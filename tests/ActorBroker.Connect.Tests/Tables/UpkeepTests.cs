@@ -1,5 +1,5 @@
-using ActorBroker.Connect.Tables;
 using ActorBroker.Objects;
+using ActorBroker.Tables;
 
 namespace ActorBroker.Connect.Tests.Tables;
 

@@ -3,11 +3,11 @@ using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Client.Wire;
 using ActorBroker.Connect;
-using ActorBroker.Connect.Tables;
 using ActorBroker.Messages;
 using ActorBroker.Objects;
 using ActorBroker.Simulation.Network;
 using ActorBroker.Simulation.World;
+using ActorBroker.Tables;
 using Akka.Configuration;
 
 namespace ActorBroker.Simulation.Workload;

@@ -38,6 +38,7 @@ public static class BannedCalls
             new Allowance(Broker + "Restore/", "snapshots are dated, and outlive the cluster"),
             new Allowance("src/Samples/Retries/ConfluentByHand.cs", "shows what it takes where no broker keeps the time"),
             new Allowance(Connect, "records, statuses and signatures are dated"),
+            new Allowance("src/ActorBroker.Tables/", "snapshots are dated"),
             new Allowance(WebConsole, "dates the points of charts, and compares with the dates of statuses"),
             new Allowance(Broker + "Controller/Replication/", "records of the metadata are dated"),
             new Allowance(Broker + "Replication/ReplicatedLog.cs", "dates records of the group's own"),

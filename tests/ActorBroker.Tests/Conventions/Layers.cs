@@ -25,7 +25,10 @@ public static class Layers
     {
         ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Bench", "Commands", "Connectors", "Migration", "DeadLetters", "Doctor", "Top", "Completion"],
         ["ActorBroker.Client"] = ["Errors", "Serialization", "Groups", "Wire", "Cluster", "Admin", "Links", "DeadLetters", "Retrying", "Consuming", "Producing", "Processing", "Sharing", "Connectors"],
-        ["ActorBroker.Connect"] = ["Schemas", "Rows", "Codecs", "Text", "Running", "Files", "Http", "Postgres", "Lake", "Mirror", "Search", "Sql", "Tables", "Catalogs", "Testing"],
+        ["ActorBroker.Connect"] =
+            ["Codecs", "Columnar", "Text", "Running", "Files", "Http", "Postgres", "Lake", "Mirror", "Search", "Sql", "Testing"],
+        ["ActorBroker.SchemaRegistry"] = ["Schemas", "Rows", "Codecs"],
+        ["ActorBroker.Tables"] = ["Catalogs"],
         ["ActorBroker.Streams"] = ["Flows", "State", "Tasks", "Windows", "Queries", "Topologies", "Running", "Testing"],
         ["ActorBroker.WebConsole"] = ["Metrics", "Http", "Records", "Api"],
     };
@@ -43,7 +46,7 @@ public static class Layers
     {
         if (file.Path.Split('/') is [_, var project, var folder, _, ..] && FoldersOf.TryGetValue(project, out var folders))
         {
-            return InProject(file, project, folders, Array.IndexOf(folders, folder));
+            return InProject(file, RootNamespaceOf(project), folders, Array.IndexOf(folders, folder));
         }
 
         var space = Path.GetDirectoryName(file.Path["src/".Length..])!.Replace('/', '.').Replace('\\', '.');
@@ -67,6 +70,9 @@ public static class Layers
         ? [new Finding(file.Path, 1, $"its folder has no place in {nameof(Layers)}.{nameof(FoldersOf)}: give it one.")]
         : Names(file, $@"(?<![\w.]){Regex.Escape(project)}\.(\w+)[\w.]*").Where(name => Array.IndexOf(folders, name.Groups[1].Value) > place)
             .Select(name => Wrong(file, name, $"{folders[place]} uses what is before it in {nameof(Layers)}.{nameof(FoldersOf)}"));
+
+    /// <summary>The schema registry keeps the namespaces in which its public types were released.</summary>
+    private static string RootNamespaceOf(string project) => project == "ActorBroker.SchemaRegistry" ? "ActorBroker.Connect" : project;
 
     private static MatchCollection Names(SourceFile file, string pattern) => Regex.Matches(file.Code, pattern);
 

@@ -16,18 +16,22 @@ public static class ProjectFiles
         ["ActorBroker.Client"] = ["ActorBroker.Messages", "ActorBroker.Kafka", "ActorBroker.Log"],
         ["ActorBroker"] = ["ActorBroker.Messages", "ActorBroker.Kafka", "ActorBroker.Log", "ActorBroker.Objects", "ActorBroker.Raft"],
         ["ActorBroker.Streams"] = ["ActorBroker.Client"],
-        ["ActorBroker.Connect"] = ["ActorBroker.Client", "ActorBroker.Objects"],
+        ["ActorBroker.SchemaRegistry"] = ["ActorBroker.Client"],
+        ["ActorBroker.Connect"] = ["ActorBroker.Client", "ActorBroker.Objects", "ActorBroker.SchemaRegistry"],
+        ["ActorBroker.Tables"] = ["ActorBroker.Connect"],
         ["ActorBroker.Aspire"] = [],
         ["ActorBroker.Hosting"] = ["ActorBroker", "ActorBroker.Client"],
         ["ActorBroker.Samples.Shop"] = ["ActorBroker.Hosting"],
         ["ActorBroker.Samples.Retries"] = ["ActorBroker.Client"],
         ["ActorBroker.Samples.Bookshop"] = ["ActorBroker.Node", "ActorBroker.Streams"],
         ["ActorBroker.Samples"] = ["ActorBroker.Streams", "ActorBroker.Connect"],
-        ["ActorBroker.WebConsole"] = ["ActorBroker", "ActorBroker.Connect"],
-        ["ActorBroker.Node"] = ["ActorBroker", "ActorBroker.Connect", "ActorBroker.WebConsole"],
-        ["ActorBroker.Query"] = ["ActorBroker.Cli", "ActorBroker.Connect"],
+        ["ActorBroker.WebConsole"] = ["ActorBroker", "ActorBroker.SchemaRegistry"],
+        ["ActorBroker.Node"] =
+            ["ActorBroker", "ActorBroker.Connect", "ActorBroker.WebConsole", "ActorBroker.SchemaRegistry", "ActorBroker.Tables"],
+        ["ActorBroker.Query"] = ["ActorBroker.Cli", "ActorBroker.Tables"],
         ["ActorBroker.Backup"] = ["ActorBroker.Client", "ActorBroker.Objects"],
-        ["ActorBroker.Cli"] = ["ActorBroker.Backup", "ActorBroker.Client", "ActorBroker.Connect", "ActorBroker.Kafka", "ActorBroker.Log"],
+        ["ActorBroker.Cli"] =
+            ["ActorBroker.Backup", "ActorBroker.Client", "ActorBroker.Connect", "ActorBroker.Kafka", "ActorBroker.Log", "ActorBroker.SchemaRegistry"],
     };
 
     /// <summary>The packages that a project may reference, where they are few on purpose.</summary>

@@ -1,0 +1,71 @@
+using System.Collections.Immutable;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Running;
+using ActorBroker.Objects;
+
+namespace ActorBroker.Tables;
+
+/// <summary>The connector of one topic's table. It has no settings of its own beyond that topic.</summary>
+internal sealed class TableConnector(ConnectorContext context, TableSite site) : SelfRunningConnector
+{
+    private const string TopicSetting = "topic", TopicIdSetting = "topic-id";
+    private const string Meaning = $"nodes create this connector for a topic with {TableNames.Enable}=true";
+    private readonly string _topic = context.Settings.Text(TopicSetting, Meaning);
+    private readonly Guid _topicId = Guid.Parse(context.Settings.Text(TopicIdSetting, Meaning));
+
+    public static ConnectOptions AddTo(ConnectOptions options, TableSite? site) => options.WithKind(TableNames.Kind, context =>
+        new TableConnector(context, site ?? throw new ConnectorException("this worker has no object store: set broker.object-store.url")));
+
+    /// <summary>Creates the connectors that these topics lack. Several nodes may do so at once, and write the same.</summary>
+    public static async Task EnsureAsync(ConnectorCatalog catalog, IEnumerable<(string Name, Guid Id)> topics, CancellationToken ct)
+    {
+        // Only a confirmed read proves that there is none: replacing one would undo a pause or a reset.
+        var existing = await catalog.Descriptions.ReadAsync(waitsForTransactions: true, ct);
+        foreach (var (topic, id) in topics.Where(topic => !existing.ContainsKey(TableNames.ConnectorOf(topic.Name, topic.Id))))
+        {
+            var settings = new Dictionary<string, string> { [TopicSetting] = topic, [TopicIdSetting] = $"{id}" };
+            await catalog.PutAsync(new(TableNames.ConnectorOf(topic, id), TableNames.Kind, settings) { Lineage = "first" }, ct);
+        }
+    }
+
+    public override async Task RunAsync(ConnectorLog log, CancellationToken ct)
+    {
+        // A second table of the topic would release records that the first one still needs.
+        if (context.Name != TableNames.ConnectorOf(_topic, _topicId)) throw new ConnectorException($"only {Meaning}");
+        await log.CommitAsync([], [], new Dictionary<string, string?>(), 0, ct);
+        await using var run = new TableRun(site, context, log);
+        while (true)
+        {
+            if (site.WhyUnusable?.Invoke() is { } problem) throw new ConnectorException(problem);
+            var pause = await FindAsync(ct) is (var topic, { IsEnabled: true } options)
+                ? await run.StepAsync(topic, options, ct)
+                : TableRun.Poll;
+            await Task.Delay(pause, context.Clock, ct);
+        }
+    }
+
+    public override async Task<Measured> MeasureAsync(ImmutableDictionary<string, string> positions, CancellationToken ct)
+    {
+        const string Unit = "records";
+        if (await FindAsync(ct) is not var (topic, options))
+        {
+            var alarm = $"topic {_topic} was deleted: `actorbroker connect delete {context.Name}` drops its table";
+            return new(new(0, Unit, alarm), positions) { IsDisabled = true };
+        }
+
+        if (!options.IsEnabled) return new(null, positions) { IsDisabled = true };
+        var ends = await TableTail.OffsetsAsync(context.Client.Admin, topic, OffsetSpec.Latest, ct);
+        var offsets = TableNames.ParseOffsets(positions.GetValueOrDefault(TableNames.OffsetsEntry));
+        var lag = new ConnectorLag(TableTail.LagOf(offsets, ends), Unit, positions.GetValueOrDefault(TableRun.AlarmEntry));
+        return new(lag, positions, options.CommitInterval);
+    }
+
+    public override Task RemoveAsync(CancellationToken ct) => site.Store.DeleteFolderAsync(TableFolder.ParentOf(context.Name), ct);
+
+    private async Task<(TopicDescription Topic, TableOptions Options)?> FindAsync(CancellationToken ct) =>
+        await context.Client.Admin.FindTopicAsync(_topic, ct) is { } topic && topic.Id == _topicId
+            ? (topic, await TableOptions.ReadAsync(context.Client.Admin, _topic, _topicId, ct))
+            : null;
+}

@@ -1,0 +1,47 @@
+using System.Globalization;
+using ActorBroker.Connect;
+using ActorBroker.Objects;
+
+namespace ActorBroker.Tables;
+
+/// <summary>A table's objects. Each name begins with the one table version that can add the file, and is unique to its writer.</summary>
+/// <remarks>So a file that is unreferenced once its version is committed stays so, and deleting it needs neither clock nor lock.</remarks>
+internal sealed class TableFolder(IObjectStore store, string location, Guid writer)
+{
+    public const string Data = "data", Metadata = "metadata";
+    private int _count;
+
+    /// <summary>The version that is being written.</summary>
+    public long NextVersion { get; set; }
+
+    /// <summary>Holds a connector's table, and those from before its offsets were reset.</summary>
+    public static string ParentOf(string connector) => $"tables/{connector}";
+
+    /// <returns>The version in the file's name; <see cref="long.MaxValue"/> for a file that no table writer created.</returns>
+    public static long VersionOf(string url) =>
+        url[(url.LastIndexOf('/') + 1)..].Split('-') is [{ Length: 10 } digits, { Length: 32 }, ..]
+        && long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var version) ? version : long.MaxValue;
+
+    /// <returns>The new file's URL.</returns>
+    public async Task<string> AddAsync(string folder, string ending, Stream content, CancellationToken ct)
+    {
+        var url = $"{location}/{folder}/{NextVersion:D10}-{writer:N}-{_count++}{ending}";
+        content.Position = 0;
+        await store.PutAsync(NameOf(url), content, ct);
+        return url;
+    }
+
+    public Task PutAsync(string url, byte[] content, CancellationToken ct) => store.PutAsync(NameOf(url), content, ct);
+
+    public Task<byte[]> ReadAsync(string url, CancellationToken ct) => store.ReadAllAsync(NameOf(url), ByteSizes.GiB, ct);
+
+    public IAsyncEnumerable<string> ListAsync(CancellationToken ct) =>
+        store.ListAsync(NameOf(location), ct).Select(found => $"{store.Location}/{found.Name}");
+
+    public Task DeleteAsync(IEnumerable<string> urls, CancellationToken ct) => store.DeleteAsync([.. urls.Select(NameOf)], ct);
+
+    private string NameOf(string url) => url.StartsWith($"{store.Location}/", StringComparison.Ordinal)
+        ? url[(store.Location.Length + 1)..]
+        : throw new ConnectorException($"the table is at {location}, but this worker's object store is {store.Location}. Iceberg's "
+            + "paths are absolute: restore broker.object-store.url, or start a new table with `actorbroker connect offsets NAME --reset`");
+}

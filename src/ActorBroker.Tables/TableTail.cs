@@ -1,0 +1,120 @@
+using ActorBroker.Client;
+using ActorBroker.Connect;
+using ActorBroker.Connect.Codecs;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Tables;
+
+/// <summary>Reads the committed records that follow a table's offsets.</summary>
+internal static class TableTail
+{
+    /// <summary>A consumer buffers at least one record batch of each of its partitions.</summary>
+    private const int PartitionsAtOnceMax = 32;
+
+    /// <summary>What was prefetched when a batch is full is fetched again for the next one.</summary>
+    private const int PrefetchBytes = 4 * ByteSizes.MiB;
+
+    /// <summary>An unavailable partition must not keep the worker's other tables waiting.</summary>
+    private static readonly TimeSpan ReadTimeMax = TimeSpan.FromSeconds(10);
+
+    /// <summary>Applies all records that were committed before the call, without preparing a version.</summary>
+    /// <returns>The number of records that do not fit.</returns>
+    public static async Task<long> CatchUpAsync(TableWriter table, BrokerClient client, RecordCodecs codecs, CancellationToken ct)
+    {
+        var topic = await RequireTopicAsync(table, client, ct);
+        var (ends, rejected) = (await OffsetsAsync(client.Admin, topic, OffsetSpec.ConfirmedLatest, ct), 0L);
+        while (LagOf(table.Offsets, ends) > 0)
+        {
+            var batch = await ReadAsync(table, ends, client, codecs, TimeProvider.System, ct);
+            if (batch.Gap is { } gap) throw new ConnectorException($"{gap.Origin}: {gap.Reason}");
+            await table.WriteAsync(batch, ct);
+            rejected += batch.Rejections.Count;
+        }
+
+        return rejected;
+    }
+
+    /// <returns>An offset for each partition. Their ends are before any open transaction.</returns>
+    public static async Task<long[]> OffsetsAsync(BrokerAdmin admin, TopicDescription topic, OffsetSpec spec, CancellationToken ct)
+    {
+        TopicPartition[] all = [.. Enumerable.Range(0, topic.Partitions.Length).Select(number => new TopicPartition(topic.Name, number))];
+        var found = await admin.OffsetsAsync(all, spec with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct);
+        return Array.ConvertAll(all, partition => found[partition].Offset.Value);
+    }
+
+    public static long LagOf(IReadOnlyList<long> offsets, long[] ends) =>
+        ends.Select((end, partition) => Math.Max(0, end - offsets.ElementAtOrDefault(partition))).Sum();
+
+    /// <summary>Reads up to the ends, or until the batch is full.</summary>
+    public static async Task<TableBatch> ReadAsync(
+        TableWriter table, long[] ends, BrokerClient client, RecordCodecs codecs, TimeProvider clock, CancellationToken ct)
+    {
+        var batch = table.NewBatch();
+        var ranges = await RangesAsync(batch, table.Metadata.Topic, ends, client.Admin, ct);
+        using var timeout = new CancellationTokenSource(ReadTimeMax, clock);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
+        foreach (var group in ranges.Chunk(PartitionsAtOnceMax).TakeWhile(_ => !batch.IsFull && !timeout.IsCancellationRequested))
+        {
+            await using var consumer = client.CreateConsumer<byte[], byte[]>(
+                new() { IsolationLevel = IsolationLevel.ReadCommitted, OffsetReset = OffsetReset.Error, BufferBytes = PrefetchBytes });
+            consumer.Assign(group);
+            var isComplete = false;
+            try
+            {
+                await foreach (var record in consumer.WithCancellation(limit.Token))
+                {
+                    await batch.AddAsync(record, codecs, ct);
+                    if (batch.IsFull) break;
+                }
+
+                isComplete = !batch.IsFull;
+            }
+            catch (OperationCanceledException) when (timeout.IsCancellationRequested && !ct.IsCancellationRequested)
+            {
+                // The records that have arrived still form a batch.
+            }
+
+            // The position is past aborted records and markers, but may also be past records beyond the end that were not delivered.
+            foreach (var partition in group.Select(range => range.Partition))
+            {
+                var end = ends[partition.Partition];
+                batch.Advance(partition.Partition, isComplete ? end : Math.Min(end, consumer.Position(partition)?.Value ?? 0));
+            }
+        }
+
+        await RequireTopicAsync(table, client, ct);
+        return LagOf(batch.Offsets, ends) < LagOf(table.Offsets, ends) ? batch : throw new ConnectorException(
+            $"no records of {ranges[0].Partition} arrived within {ReadTimeMax.TotalSeconds} s: check that the partition has a leader");
+    }
+
+    private static async Task<TopicDescription> RequireTopicAsync(TableWriter table, BrokerClient client, CancellationToken ct) =>
+        await client.Admin.FindTopicAsync(table.Metadata.Topic, ct) is { } topic && topic.Id == table.Metadata.TopicId
+            ? topic
+            : throw new ConnectorException($"topic {table.Metadata.Topic} was deleted");
+
+    /// <summary>The longest ranges come first, so that no partition starves while batches are full.</summary>
+    private static async Task<List<TopicPartitionStart>> RangesAsync(
+        TableBatch batch, string topic, long[] ends, BrokerAdmin admin, CancellationToken ct)
+    {
+        batch.Advance(ends.Length - 1, 0);
+        TopicPartition[] behind = [.. Enumerable.Range(0, ends.Length).Where(number => batch.Offsets[number] < ends[number])
+            .OrderBy(number => batch.Offsets[number] - ends[number]).Select(number => new TopicPartition(topic, number))];
+        var starts = await admin.OffsetsAsync(behind, OffsetSpec.Earliest, ct: ct);
+        List<TopicPartitionStart> ranges = [];
+        foreach (var partition in behind)
+        {
+            var (next, start, end) = (batch.Offsets[partition.Partition], starts[partition].Offset.Value, ends[partition.Partition]);
+            if (next > 0 && next < start)
+            {
+                var gap = $"offsets {next} to {start - 1} were deleted from the log before they were in the table";
+                batch.Rejections.Add(batch.Gap = new(null, null, [], $"{partition}@{next}", gap));
+            }
+
+            batch.Advance(partition.Partition, start);
+            if (start < end) ranges.Add(new(partition, Start.At(new Offset(Math.Max(next, start)))) { End = new Offset(end) });
+        }
+
+        return ranges;
+    }
+}
