@@ -19,6 +19,7 @@ public static class ProjectFiles
         ["ActorBroker.SchemaRegistry"] = ["ActorBroker.Client"],
         ["ActorBroker.Connect"] = ["ActorBroker.Client", "ActorBroker.Objects", "ActorBroker.SchemaRegistry"],
         ["ActorBroker.Tables"] = ["ActorBroker.Connect"],
+        ["ActorBroker.Links"] = ["ActorBroker.Client"],
         ["ActorBroker.Aspire"] = [],
         ["ActorBroker.Hosting"] = ["ActorBroker", "ActorBroker.Client"],
         ["ActorBroker.Samples.Shop"] = ["ActorBroker.Hosting"],
@@ -31,7 +32,7 @@ public static class ProjectFiles
         ["ActorBroker.Query"] = ["ActorBroker.Cli", "ActorBroker.Tables"],
         ["ActorBroker.Backup"] = ["ActorBroker.Client", "ActorBroker.Objects"],
         ["ActorBroker.Cli"] =
-            ["ActorBroker.Backup", "ActorBroker.Client", "ActorBroker.Connect", "ActorBroker.Kafka", "ActorBroker.Log", "ActorBroker.SchemaRegistry"],
+            ["ActorBroker.Backup", "ActorBroker.Client", "ActorBroker.Connect", "ActorBroker.Kafka", "ActorBroker.Links", "ActorBroker.Log", "ActorBroker.SchemaRegistry"],
     };
 
     /// <summary>The packages that a project may reference, where they are few on purpose.</summary>
