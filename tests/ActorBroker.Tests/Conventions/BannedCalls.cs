@@ -14,10 +14,7 @@ public static class BannedCalls
     private const string WebConsole = "src/ActorBroker.WebConsole/";
     private const string Streams = "src/ActorBroker.Streams/";
 
-    /// <param name="Name">What the failure calls it.</param>
-    /// <param name="Pattern">Looked for in code; comments and literals are not looked at.</param>
-    /// <param name="Instead">What to use.</param>
-    /// <param name="Allowed">Where it may stand all the same, with the reason.</param>
+    /// <param name="Name">The name in the failure message.</param> <param name="Pattern">Matched against code, excluding comments and literals.</param> <param name="Instead">The replacement.</param> <param name="Allowed">Exemptions, each with a reason.</param>
     public sealed record Ban(string Name, string Pattern, string Instead, params Allowance[] Allowed);
 
     /// <param name="Path">A file, or the beginning of a folder's name.</param>
@@ -85,13 +82,13 @@ public static class BannedCalls
 
     private static readonly Allowance SlowNetwork = new("tests/ActorBroker.MultiNode/Links/", "stands for a network that is slow and loses bytes");
 
-    /// <summary>Reading, receiving and pausing wait by themselves.</summary>
+    /// <summary>Excludes reads, receives and pauses, which already wait.</summary>
     private const string Asking = @"((?!Read|Receive|Next|Pause)[^;{}])*";
 
-    /// <summary>A statement that brings nothing nearer.</summary>
+    /// <summary>A statement that makes no progress.</summary>
     private const string OnlyWaiting = $@"(await {Asking};|[\w.]+\.ThrowIfCancellationRequested\(\);)\s*";
 
-    /// <summary>What makes tests slow, or fail on a loaded machine.</summary>
+    /// <summary>Calls that make tests slow, or flaky on a loaded machine.</summary>
     public static readonly IReadOnlyList<Ban> InTests =
     [
         new("sleep", @"\b(Thread\.Sleep|Task\.Delay)\(", "virtual time, a completion the subject signals, or Eventually",
@@ -111,7 +108,7 @@ public static class BannedCalls
         new("chance without a seed", @"(\bnew Random\(\)|Random\.Shared)", "new Random(seed), with the seed in the failure message", SlowNetwork),
     ];
 
-    /// <summary>Every place where a file uses what is banned and no allowance covers it.</summary>
+    /// <summary>Every use of a banned call without an exemption.</summary>
     public static IEnumerable<Finding> Find(SourceFile file, IEnumerable<Ban> bans)
     {
         foreach (var ban in bans.Where(ban => !ban.Allowed.Any(allowance => file.IsIn(allowance.Path))))

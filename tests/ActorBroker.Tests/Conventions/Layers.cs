@@ -2,12 +2,12 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>Who may name whom: what stands in one list uses what is before it, and never what is behind it.</summary>
+/// <summary>Dependency order: an entry of a list may use earlier entries, never later ones.</summary>
 public static class Layers
 {
     private const string Broker = "src/ActorBroker/";
 
-    /// <summary>Namespaces, which are the names of folders below src. What is before Akka knows no actors.</summary>
+    /// <summary>Namespaces, named after the folders below src. Those before Akka use no actors.</summary>
     private static readonly string[] Order =
     [
         "ActorBroker.Log", "ActorBroker.Raft", "ActorBroker.Kafka", "ActorBroker.Objects",
@@ -20,7 +20,7 @@ public static class Layers
         "ActorBroker.Restore", "ActorBroker.Sessions", "ActorBroker.Testing",
     ];
 
-    /// <summary>The folders of other projects. What lies in no folder is the project's door: it uses all, and all use it.</summary>
+    /// <summary>The folders of other projects. Files in a project's root are its entry point: they may use every folder, and every folder may use them.</summary>
     private static readonly Dictionary<string, string[]> FoldersOf = new()
     {
         ["ActorBroker.Cli"] = ["Output", "Input", "Administration", "Security", "Bench", "Commands", "Connectors", "Migration", "DeadLetters", "Doctor", "Top", "Completion"],
@@ -33,7 +33,7 @@ public static class Layers
         ["ActorBroker.WebConsole"] = ["Metrics", "Http", "Records", "Api"],
     };
 
-    /// <summary>What a layer does without, besides.</summary>
+    /// <summary>Further names that a layer must not use.</summary>
     private static readonly (string Layer, string Names, string Reason)[] Without =
     [
         ("ActorBroker.Log", @"Microsoft\.Extensions|System\.Diagnostics\.Tracing", "the log returns facts, the owning actor tells people"),

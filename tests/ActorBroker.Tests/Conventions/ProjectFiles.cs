@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace ActorBroker.Tests.Conventions;
 
-/// <summary>Which project may reference which, and that versions stand in one file.</summary>
+/// <summary>Allowed project references, and central package versions.</summary>
 public static class ProjectFiles
 {
     /// <summary>What each project under src may reference directly. An arrow that is not here is a defect.</summary>
@@ -35,7 +35,7 @@ public static class ProjectFiles
             ["ActorBroker.Backup", "ActorBroker.Client", "ActorBroker.Connect", "ActorBroker.Kafka", "ActorBroker.Links", "ActorBroker.Log", "ActorBroker.SchemaRegistry"],
     };
 
-    /// <summary>The packages that a project may reference, where they are few on purpose.</summary>
+    /// <summary>Allowed packages of the projects that limit their dependencies.</summary>
     private static readonly Dictionary<string, string[]> MayTake = new Dictionary<string, string[]>
     {
         ["ActorBroker.Log"] = ["K4os.Compression.LZ4", "Snappier", "System.IO.Hashing", "ZstdSharp.Port"],
