@@ -11,7 +11,7 @@ using Connect::ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Node;
 
-/// <summary><c>connect --bootstrap HOST:PORT</c>: a worker for connectors without a broker, beside any cluster.</summary>
+/// <summary><c>connect --bootstrap HOST:PORT</c>: a standalone connector worker for any cluster.</summary>
 internal static class ConnectCommand
 {
     /// <param name="options">Where the settings are.</param>

@@ -8,7 +8,7 @@ using Connect::ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Node;
 
-/// <summary>actorbroker.connect.*; what is null is as <see cref="ConnectOptions"/> has it, which is not loaded before it is needed.</summary>
+/// <summary>actorbroker.connect.*. Null means the default of <see cref="ConnectOptions"/>, whose assembly is loaded lazily.</summary>
 /// <param name="IsEnabled">Whether a node runs connectors.</param>
 internal sealed record ConnectSettings(bool IsEnabled = true, string Group = ConnectorCatalog.DefaultGroup, IReadOnlyList<string>? Folders = null, string? SecretsFolder = null)
 {

@@ -8,7 +8,7 @@ using Connect::ActorBroker.Tables.Catalogs;
 
 namespace ActorBroker.Node;
 
-/// <summary>Lets a node run connectors, from the moment when its cluster has had one. Until then nothing of them is loaded.</summary>
+/// <summary>Runs connectors on a node. Loads nothing until the cluster has its first connector.</summary>
 internal sealed class NodeWorker : IAsyncDisposable
 {
     private readonly CancellationTokenSource _end = new();
