@@ -16,8 +16,13 @@ internal static class RetryPartner
         }
 
         var name = RetryTopics.DeadLettersOf(group);
-        return image.Topic(name) is not { } partner ? $"its dead-letter topic {name} does not exist, where records go after the last attempt: create that topic."
-            : defaults.With(image.TopicDefaults).With(partner.Configs).IsCompacted ? $"its dead-letter topic {name} is compacted, and would lose dead letters: set its cleanup.policy to delete."
+        if (image.Topic(name) is not { } partner)
+        {
+            return $"its dead-letter topic {name} does not exist, where records go after the last attempt: create that topic.";
+        }
+
+        return defaults.With(image.TopicDefaults).With(partner.Configs).IsCompacted
+            ? $"its dead-letter topic {name} is compacted, and would lose dead letters: set its cleanup.policy to delete."
             : null;
     }
 

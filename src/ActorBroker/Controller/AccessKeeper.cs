@@ -46,7 +46,9 @@ internal sealed class AccessKeeper(IMetadataLeader leadership)
             return;
         }
 
-        var changed = new AccessChanged([.. command.Added.Select(rule => rule.Normalized()).Where(rule => !rules.Contains(rule)).Distinct()], [.. command.Removed.Where(rules.Contains).Distinct()]);
+        var added = command.Added.Select(rule => rule.Normalized()).Where(rule => !rules.Contains(rule)).Distinct();
+        var removed = command.Removed.Where(rules.Contains).Distinct();
+        var changed = new AccessChanged([.. added], [.. removed]);
         if (rules.Count + changed.Added.Length - changed.Removed.Length > RulesMax)
         {
             Refuse(sender, command.Id, ControllerError.InvalidRule, $"The limit is {RulesMax} ACLs: use prefixes of names instead of many names.");

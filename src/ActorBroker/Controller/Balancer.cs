@@ -245,6 +245,9 @@ internal static class Balancer
     {
         if (partition.Move is not null || partition.Replicas.Length != 1 || partition.Leader != partition.Replicas[0]) return -1;
         var place = nodes.PlaceOf(partition.Leader);
-        return place >= 0 && nodes.Nodes[place] is var node && (IsEmptied(node) || (node.Status == NodeStatus.Online && (partition.Placed is null || (partition.Placed is [var only] && nodes.PlaceOf(only) < 0)))) ? place : -1;
+        if (place < 0) return -1;
+        var node = nodes.Nodes[place];
+        var isUnpinned = partition.Placed is null || (partition.Placed is [var only] && nodes.PlaceOf(only) < 0);
+        return IsEmptied(node) || (node.Status == NodeStatus.Online && isUnpinned) ? place : -1;
     }
 }

@@ -244,7 +244,8 @@ internal sealed class MoveKeeper(IMetadataLeader leadership)
         }
 
         _settled = null;
-        leadership.Log.Info("Rebalancing leadership of {0} to less loaded nodes: {1}", Words.Count(changes.Count, "partition"), string.Join(", ", changes.Select(change => $"{change.Partition} by {change.Replicas[0]}")));
+        var summary = string.Join(", ", changes.Select(change => $"{change.Partition} by {change.Replicas[0]}"));
+        leadership.Log.Info("Rebalancing leadership of {0} to less loaded nodes: {1}", Words.Count(changes.Count, "partition"), summary);
         leadership.Propose([Placed(change => [.. change.Replicas.Select(node => node.Value)]), Placed(_ => null)]);    // reorder the replicas, then clear the placement
 
         PartitionsPlaced Placed(Func<(TopicPartition Partition, ImmutableArray<NodeId> Replicas), int[]?> nodes) =>

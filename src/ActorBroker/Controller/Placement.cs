@@ -23,7 +23,9 @@ internal static class Placement
         var nodes = new NodeTable(image);
         if (image.PlaceableNodes < replicas) return null;
 
-        int[] candidates = nodes.Online.Length >= replicas ? nodes.Online : [.. Enumerable.Range(0, nodes.Nodes.Length).Where(place => nodes.Online.Contains(place) || nodes.Nodes[place].IsAwaited)];
+        var onlineOrAwaited = Enumerable.Range(0, nodes.Nodes.Length)
+            .Where(place => nodes.Online.Contains(place) || nodes.Nodes[place].IsAwaited);
+        var candidates = nodes.Online.Length >= replicas ? nodes.Online : onlineOrAwaited.ToArray();
         var choice = new Choice(
             nodes, candidates, totals ?? new TopicTotals(image), existing is { IsDefault: false } given ? given : [], isHeard);
         var assigned = ImmutableArray.CreateBuilder<ImmutableArray<NodeId>>(partitions);

@@ -143,8 +143,14 @@ internal sealed class ReplicaPlanner(
     /// <summary>Adds first, then replaces, then removes, so the replica count never falls below both the old and the new count.</summary>
     private (NodeId From, NodeId To)? Step(PartitionImage partition, Reassignment left)
     {
-        var to = left.Adding.Count > 0 ? left.Adding[0] : left.Missing > 0 ? Choose(partition, NodeId.None, _ => true) ?? NodeId.None : NodeId.None;
-        var from = left.Removing.Count == 0 || (to != NodeId.None && partition.Replicas.Length < partition.Placed!.Length) ? NodeId.None : left.Removing[0];
+        var to = left.Adding.Count > 0 ? left.Adding[0] : NodeId.None;
+        if (left.Adding.Count == 0 && left.Missing > 0)
+        {
+            to = Choose(partition, NodeId.None, _ => true) ?? NodeId.None;
+        }
+
+        var isGrowing = to != NodeId.None && partition.Replicas.Length < partition.Placed!.Length;
+        var from = left.Removing.Count == 0 || isGrowing ? NodeId.None : left.Removing[0];
         return from == to ? null : (from, to);
     }
 

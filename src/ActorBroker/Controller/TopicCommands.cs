@@ -169,7 +169,10 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             ?? StoreRules.WhyNotChange(Settings, Tip, isForAll ? null : topic, configs);
         if (topic.IsInternal && TopicNames.CleanupPolicyOf(topic.Name) is var policy && configs.GetValueOrDefault("cleanup.policy", policy) != policy)
         {
-            wrong = $"{(topic.Name == TopicNames.ClusterEvents ? "its records have no keys" : "the broker needs the last record of each key in it")}: cleanup.policy stays {policy}.";
+            var why = topic.Name == TopicNames.ClusterEvents
+                ? "its records have no keys"
+                : "the broker needs the last record of each key in it";
+            wrong = $"{why}: cleanup.policy stays {policy}.";
         }
 
         if (wrong is not null)
@@ -205,9 +208,19 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     private TopicImage AllTopics => new(Guid.Empty, "", IsInternal: false, [], Tip.TopicDefaults);
 
     /// <summary>The first metadata version that supports these settings.</summary>
-    private static int Since(ImmutableDictionary<string, string> configs) => configs.Select(config =>
-        TopicConfigValues.NeedsUpgrade(config.Key, config.Value) ? TopicConfigValues.Since
-        : OnceFixed.TryGetValue(config.Key, out var known) && config.Value != known ? MetadataState.TopicDefaultsSince : TopicSetting.All[config.Key].Since).DefaultIfEmpty().Max();
+    private static int Since(ImmutableDictionary<string, string> configs) =>
+        configs.Select(config => VersionFor(config.Key, config.Value)).DefaultIfEmpty().Max();
+
+    private static int VersionFor(string name, string value)
+    {
+        if (TopicConfigValues.NeedsUpgrade(name, value))
+        {
+            return TopicConfigValues.Since;
+        }
+
+        var isNewValue = OnceFixed.TryGetValue(name, out var known) && value != known;
+        return isNewValue ? MetadataState.TopicDefaultsSince : TopicSetting.All[name].Since;
+    }
 
     private string? WhyNotYet(int version) => version > 0 && leadership.Peers.WhoReadsLess(Tip, Settings.Node.Id, version) is { } node
         ? $"Node {node} runs an older version of the broker, which does not know this setting, or has not connected yet: upgrade all nodes first, and try again."

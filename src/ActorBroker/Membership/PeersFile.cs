@@ -48,7 +48,9 @@ internal static class PeersFile
         }
 
         // Include this node, so that it gets a turn to form the cluster after a full restart without the configured seeds.
-        var known = (self is null ? peers : peers.Append((Node: node, Address: self))).OrderBy(peer => peer.Node.Value).Select(peer => peer.Address);
-        return [.. (self is not null && peers.Any(peer => peer.Node == node) ? configured.Prepend(self) : configured).Concat(known).Distinct()];
+        var nodes = self is null ? peers : peers.Append((Node: node, Address: self));
+        var known = nodes.OrderBy(peer => peer.Node.Value).Select(peer => peer.Address);
+        var first = self is not null && peers.Any(peer => peer.Node == node) ? configured.Prepend(self) : configured;
+        return [.. first.Concat(known).Distinct()];
     }
 }

@@ -89,15 +89,22 @@ internal sealed record PassivatedLog(
         _ => null,
     };
 
-    private OffsetFound? Answer(FindOffset question) =>
-        question.CurrentEpoch != LeaderEpoch.None && question.CurrentEpoch != Epoch ? null
-        : question is { Question: OffsetQuestion.Latest, IsCommittedOnly: true } && !HasPeers && !IsNew ? null    // open transactions
-        : question.Question == OffsetQuestion.Latest ? new OffsetFound(question.Id, End, -1, Epoch)
-        : question.Question == OffsetQuestion.Earliest && WholeStart != Start
-            ? new OffsetFound(question.Id, WholeStart, -1, LeaderEpoch.None)
-        : question.Question is OffsetQuestion.Earliest or OffsetQuestion.EarliestLocal ? new OffsetFound(question.Id, Start, -1, StartEpoch)
-        : question.Question is OffsetQuestion.LastTiered or OffsetQuestion.EarliestPendingUpload
-            ? OffsetAnswers.FindTiered(question, Remote)
-        : WholeStart == End ? new OffsetFound(question.Id, Offset.None, -1, LeaderEpoch.None)
-        : null;
+    private OffsetFound? Answer(FindOffset question)
+    {
+        if (question.CurrentEpoch != LeaderEpoch.None && question.CurrentEpoch != Epoch)
+        {
+            return null;
+        }
+
+        var mayHideOpenTransaction = !HasPeers && !IsNew;
+        return question.Question switch
+        {
+            OffsetQuestion.Latest when question.IsCommittedOnly && mayHideOpenTransaction => null,
+            OffsetQuestion.Latest => new OffsetFound(question.Id, End, -1, Epoch),
+            OffsetQuestion.Earliest when WholeStart != Start => new OffsetFound(question.Id, WholeStart, -1, LeaderEpoch.None),
+            OffsetQuestion.Earliest or OffsetQuestion.EarliestLocal => new OffsetFound(question.Id, Start, -1, StartEpoch),
+            OffsetQuestion.LastTiered or OffsetQuestion.EarliestPendingUpload => OffsetAnswers.FindTiered(question, Remote),
+            _ => WholeStart == End ? new OffsetFound(question.Id, Offset.None, -1, LeaderEpoch.None) : null,
+        };
+    }
 }

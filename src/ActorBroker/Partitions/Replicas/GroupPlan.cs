@@ -47,7 +47,10 @@ internal static class GroupPlan
         ReplicatedLog leader, PartitionMove? move, int partition, NodeId? to, Func<int, bool>? mayLead = null)
     {
         var leaving = move is { To: var coming } && coming == NodeId.None ? move.From : NodeId.None;
-        var voters = leader.Followers.Where(each => leader.Membership.IsVoter(each.Id) && each.Id.Node != leaving.Value && (to is null || each.Id.Node == to.Value.Value)).ToArray();
+        var voters = leader.Followers
+            .Where(each => leader.Membership.IsVoter(each.Id) && each.Id.Node != leaving.Value)
+            .Where(each => to is null || each.Id.Node == to.Value.Value)
+            .ToArray();
         voters = mayLead is null ? voters : Array.FindAll(voters, each => mayLead(each.Id.Node));
         return voters.Length == 0 ? null : voters.MaxBy(each => (each.State == ProgressState.Replicate, each.DurableEnd, (each.Id.Node + partition) % 2)).Id;
     }

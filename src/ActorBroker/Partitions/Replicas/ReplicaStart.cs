@@ -39,10 +39,18 @@ internal sealed record ReplicaStart(HardState? State, int Incarnation)
         if (stored is not null)
         {
             var state = stored.ToHardState();
-            return hasLog ? new(state, stored.Incarnation) { IsStored = true }
-                : state.KnowsFirstMembers ? new(state.WithoutLog(), stored.Incarnation) { Remark = isWithdrawn ? null : "its log is missing. It is rebuilt from the other replicas" }
-                : isWithdrawn ? Lost with { Remark = null }
-                : Lost;
+            if (hasLog)
+            {
+                return new(state, stored.Incarnation) { IsStored = true };
+            }
+
+            if (state.KnowsFirstMembers)
+            {
+                var remark = isWithdrawn ? null : "its log is missing. It is rebuilt from the other replicas";
+                return new(state.WithoutLog(), stored.Incarnation) { Remark = remark };
+            }
+
+            return isWithdrawn ? Lost with { Remark = null } : Lost;
         }
 
         if (isWithdrawn)
