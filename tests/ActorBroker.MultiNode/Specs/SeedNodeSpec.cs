@@ -81,6 +81,15 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
         await cluster.AwaitImagesAsync(image => image.Topic("orders")!.Partitions.All(partition => partition.Number == lost || partition.Leader is 2 or 3), "two nodes lead what they have");
         await cluster.StartAsync(1);
         await cluster.AwaitMembersAsync(1, 2, 3);
+
+        // The cluster cannot know that the follower on node 1 has every committed record.
+        await cluster.AwaitImagesAsync(image => image.IsWhole(3), "node 1 is online");
+        Assert.Equal(-1, (await cluster[1].ImageAsync()).Topic("orders")!.Partitions[lost].Leader);
+        using (var admin = cluster[1].Admin())
+        {
+            Assert.Null(Assert.Single(await admin.ElectLeadersAsync([new("orders", lost)], mayLoseData: true)).Refusal);
+        }
+
         await cluster.AwaitImagesAsync(image => image.Topic("orders")!.Partitions.Single(partition => partition.Number == lost) is { Leader: > 0 } led && led.Epoch > epoch, "node 1 has the rest");
         Assert.Equal(["before"], await cluster.ConsumeAsync("orders", lost));
     });
