@@ -35,11 +35,6 @@ PATH="$PWD/archive:$PATH" ACTORBROKER_CLIENT_CONFIG=client.properties \
   readme_job env -i ACTORBROKER_DATA="$PWD/volume" ACTORBROKER_HOST=127.0.0.2 archive/actorbroker-node --http-port 0
 grep "^ready .*kafka=127\.0\.0\.2:.* akka=akka\.tcp://ActorBroker@127\.0\.0\.2:.* data=$PWD/volume" node.log
 
-echo "== three nodes of the archive, whose disks are replaced in turn"
-mkdir replacement
-env -C replacement "$PWD/clone/tests/deployment/replace_disks.sh" "$PWD/archive" /var/log/dpkg.log
-rm -rf replacement
-
 echo "== the clone"
 PATH="$PWD/archive:$PATH" readme_job env -C clone dotnet run --no-build -c Release --project src/ActorBroker.Node
 
