@@ -352,7 +352,10 @@ public sealed class BrokerNode : IAsyncDisposable
 
         var identity = new PeerIdentity(
 #pragma warning disable RS0030 // the peer key must not be predictable, and this is the node's one seeded source
-            settings.NodeId.Value, new PeerKey(RandomNumberGenerator.GetBytes(PeerKey.Bytes)), PlacesOf(listeners, cluster.SelfAddress.Host), new SocketPeerNetwork(security.Certificates));
+            settings.NodeId.Value,
+            new PeerKey(RandomNumberGenerator.GetBytes(PeerKey.Bytes)),
+            PlacesOf(listeners, cluster.SelfAddress.Host),
+            new SocketPeerNetwork(security.Certificates));
         var (image, directory) = (new PublishedImage(), new PartitionDirectory());
         var surroundings = new NodeSurroundings(
             Props.Create<ClusterMembersActor>(peers.Count == 0).WithDispatcher("broker.control-dispatcher"),

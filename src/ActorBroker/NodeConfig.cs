@@ -94,7 +94,9 @@ internal static class NodeConfig
         var (protocol, transport) = tcp.GetBoolean("enable-ssl") ? ("akka.ssl.tcp", AkkaTlsTransport.Setting) : ("akka.tcp", "");
         string Dialable(string address) => Address.Parse(address).WithProtocol(protocol).ToString();
         var self = port > 0 && host.Length > 0 ? new Address(protocol, SystemName, host, port).ToString() : null;
-        var seeds = PeersFile.Seeds([.. config.GetStringList("akka.cluster.seed-nodes").Select(Dialable)], [.. peers.Select(peer => (peer.Node, Dialable(peer.Address)))], node, self);
+        var configuredSeeds = config.GetStringList("akka.cluster.seed-nodes").Select(Dialable);
+        var knownPeers = peers.Select(peer => (peer.Node, Dialable(peer.Address)));
+        var seeds = PeersFile.Seeds([.. configuredSeeds], [.. knownPeers], node, self);
         var shownHost = Quote(host);
         // Only the first seed may form a cluster, so it waits longer for an existing one. The other nodes retry their join quickly.
         var patience = seeds.Count > 0 && seeds[0] != self && !config.HasPath("akka.cluster.seed-node-timeout") ? "\nakka.cluster.seed-node-timeout = 1s" : "";

@@ -80,7 +80,8 @@ internal sealed class NodeReadings(
 
             var image = published.Current;
             var online = image.Nodes.Values.Count(each => each.IsOnline);
-            return new ClusterCounts(online, image.Nodes.Count - online, image.Topics.Values.Sum(topic => topic.Partitions.Count(partition => image.LeaderOf(partition) == NodeId.None)));
+            var leaderless = image.Topics.Values.Sum(topic => topic.Partitions.Count(each => image.LeaderOf(each) == NodeId.None));
+            return new ClusterCounts(online, image.Nodes.Count - online, leaderless);
         }
     }
 

@@ -50,7 +50,8 @@ internal static class PostedRecords
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException or FormatException)
         {
-            throw HttpRefusal.BadRequest($"{(records.Count == 0 ? "The batch" : $"Record {records.Count + 1}")} cannot be read, and nothing is stored: {cause.Message} {Form}");
+            var subject = records.Count == 0 ? "The batch" : $"Record {records.Count + 1}";
+            throw HttpRefusal.BadRequest($"{subject} cannot be read, and nothing is stored: {cause.Message} {Form}");
         }
     }
 

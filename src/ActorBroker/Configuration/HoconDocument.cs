@@ -33,9 +33,16 @@ internal sealed class HoconDocument
     public string? PlaceOf(IEnumerable<string> path)
     {
         HoconGiven? place = null;
-        for (var (section, names) = (_root, path.GetEnumerator()); section is not null && names.MoveNext() && section.Keys.TryGetValue(names.Current, out var key); section = place.Section)
+        HoconSection? section = _root;
+        foreach (var name in path)
         {
+            if (section is null || !section.Keys.TryGetValue(name, out var key))
+            {
+                break;
+            }
+
             place = key.Given[^1];
+            section = place.Section;
         }
 
         return place?.Place;

@@ -50,7 +50,8 @@ internal sealed class EventTrail(IActorRef writer, NodeId node, TimeProvider clo
     public void Add(CausalEvent told)
     {
         told = Dated(told);
-        var bytes = EventBytes + (2L * (told.What.Length + told.Cause.Length)) + told.Partitions.Sum(partition => PartitionBytes + (long)partition.Topic.Length);
+        var textBytes = 2L * (told.What.Length + told.Cause.Length);
+        var bytes = EventBytes + textBytes + told.Partitions.Sum(partition => PartitionBytes + (long)partition.Topic.Length);
         if (Waiting.TryAdd(bytes))
         {
             writer.Tell(new WriteEvent(told, bytes), ActorRefs.NoSender);

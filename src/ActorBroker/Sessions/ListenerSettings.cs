@@ -87,8 +87,11 @@ public sealed record ListenerSettings(string Name, string Host, int Port, string
             throw at.Wrong("client-certificates", "needs TLS: set protocol to ssl or sasl_ssl.");
         }
 
-        string[] mechanisms = protocol is ListenerProtocol.SaslPlaintext or ListenerProtocol.SaslSsl ? at.Text("mechanisms").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) : [];
-        return (protocol is ListenerProtocol.SaslPlaintext or ListenerProtocol.SaslSsl && mechanisms.Length == 0) || mechanisms.Except(LoginDesk.Mechanisms).Any()
+        var usesSasl = protocol is ListenerProtocol.SaslPlaintext or ListenerProtocol.SaslSsl;
+        string[] mechanisms = usesSasl
+            ? at.Text("mechanisms").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            : [];
+        return (usesSasl && mechanisms.Length == 0) || mechanisms.Except(LoginDesk.Mechanisms).Any()
             ? throw at.Wrong("mechanisms", $"is empty, or names an unknown mechanism. Use one or more of: {string.Join(", ", LoginDesk.Mechanisms)}.")
             : this with { Protocol = protocol, Certificates = certificates, Mechanisms = mechanisms };
     }

@@ -42,7 +42,9 @@ internal static class RequestAdmission
 
         if (body is MetadataRequest { Topics: null } all)
         {
-            all.Topics = [.. request.Node.Metadata.Current.Topics.Values.Where(topic => request.Login.Rights.Allows(AccessOperation.Describe, ResourceKind.Topic, topic.Name)).Select(topic => new MetadataRequest.MetadataRequestTopic { Name = topic.Name, TopicId = topic.Id })];
+            var visible = request.Node.Metadata.Current.Topics.Values
+                .Where(topic => request.Login.Rights.Allows(AccessOperation.Describe, ResourceKind.Topic, topic.Name));
+            all.Topics = [.. visible.Select(topic => new MetadataRequest.MetadataRequestTopic { Name = topic.Name, TopicId = topic.Id })];
         }
 
         var response = MessageShape.Refuse(body, error, why);

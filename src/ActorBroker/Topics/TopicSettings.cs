@@ -133,7 +133,12 @@ public sealed record TopicSettings(
             InSyncMin: 1,
             ProducerExpiry: at.Duration("producer-expiry", TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)));
         var named = at.Texts("defaults").ToImmutableDictionary(setting => setting.Name, setting => setting.Value);
-        return (settings.Validate(named) ?? DeliverySettings.WhyNotForAll(named)) is { } wrong ? throw new SettingsException("broker.log.defaults", $"broker.log.defaults: {wrong}") : settings.With(named);
+        if ((settings.Validate(named) ?? DeliverySettings.WhyNotForAll(named)) is { } wrong)
+        {
+            throw new SettingsException("broker.log.defaults", $"broker.log.defaults: {wrong}");
+        }
+
+        return settings.With(named);
     }
 
     /// <summary>Applies a topic's overrides to these settings.</summary>

@@ -35,8 +35,10 @@ public sealed class AccessBook
         }
 
         // Events name all groups, topics and clients, so a wildcard topic ACL is not enough to read them.
+        var isRead = operation is AccessOperation.Read or AccessOperation.DescribeConfigs;
+        var onCluster = isRead ? AccessOperation.Describe : AccessOperation.Alter;
         if (resource == ResourceKind.Topic && name == CausalEvent.Topic && operation != AccessOperation.Describe
-            && !Allows(principal, host, operation is AccessOperation.Read or AccessOperation.DescribeConfigs ? AccessOperation.Describe : AccessOperation.Alter, ResourceKind.Cluster, AccessRule.ClusterName))
+            && !Allows(principal, host, onCluster, ResourceKind.Cluster, AccessRule.ClusterName))
         {
             return false;
         }

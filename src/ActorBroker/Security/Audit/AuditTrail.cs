@@ -30,7 +30,9 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
     public void Add(string user, string address, string? clientId, string action, string what, string? refusal = null)
     {
         var held = 0L;
-        if (refusal is not null && !(action == Login || user == ClientRights.Anonymous ? _strangers.TryPass(out held, address) : _users.TryPass(out held, user)))
+        var isUnauthenticated = action == Login || user == ClientRights.Anonymous;
+        var (limiter, source) = isUnauthenticated ? (_strangers, address) : (_users, user);
+        if (refusal is not null && !limiter.TryPass(out held, source))
         {
             return;
         }

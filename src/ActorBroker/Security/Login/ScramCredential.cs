@@ -31,9 +31,13 @@ public sealed record ScramCredential(ScramMechanism Mechanism, int Iterations, b
             return null;
         }
 
-        return Scram.Find(parts[0]) is { } mechanism && new ScramCredential(mechanism, iterations, Bytes(parts[2]), Bytes(parts[3]), Bytes(parts[4])) is var credential && credential.FindProblem() is null
-            ? credential
-            : null;
+        if (Scram.Find(parts[0]) is not { } mechanism)
+        {
+            return null;
+        }
+
+        var credential = new ScramCredential(mechanism, iterations, Bytes(parts[2]), Bytes(parts[3]), Bytes(parts[4]));
+        return credential.FindProblem() is null ? credential : null;
     }
 
     /// <summary>Returns why the credential is invalid, or null.</summary>

@@ -55,8 +55,13 @@ internal sealed class TokenLogin(TokenSettings settings, TokenKeys keys, TimePro
             });
         }
 
-        return !result.Claims.TryGetValue(settings.UserClaim, out var claim) || claim is not string { Length: > 0 } user ? LoginStep.Refused($"its token has no claim {settings.UserClaim} (broker.security.oauth.user-claim)")
-            : asWhom.Length > 0 && asWhom != $"a={user}" ? LoginStep.Refused("its authorization ID differs from the authenticated user")
+        if (!result.Claims.TryGetValue(settings.UserClaim, out var claim) || claim is not string { Length: > 0 } user)
+        {
+            return LoginStep.Refused($"its token has no claim {settings.UserClaim} (broker.security.oauth.user-claim)");
+        }
+
+        return asWhom.Length > 0 && asWhom != $"a={user}"
+            ? LoginStep.Refused("its authorization ID differs from the authenticated user")
             : new LoginStep([], user, Until: new DateTimeOffset(result.SecurityToken.ValidTo, TimeSpan.Zero));
     }
 

@@ -91,7 +91,7 @@ internal sealed class NodeCertificates
             return false;
         }
 
-        if (_settings.Nodes.Count > 0 && !(CertificateNames.UserOf(certificate, CertificateUser.Cn) is { } name && _settings.Nodes.Any(node => node.EndsWith('*') ? name.StartsWith(node[..^1], StringComparison.Ordinal) : name == node)))
+        if (_settings.Nodes.Count > 0 && !HasNodeName(certificate))
         {
             return false;
         }
@@ -114,6 +114,10 @@ internal sealed class NodeCertificates
             + $"put a valid one into {_settings.Certificate} (broker.security.certificate), or correct the clock";
 
     private static string Utc(DateTime time) => time.ToUniversalTime().ToString("u", CultureInfo.InvariantCulture);
+
+    private bool HasNodeName(X509Certificate2 certificate) =>
+        CertificateNames.UserOf(certificate, CertificateUser.Cn) is { } name
+        && _settings.Nodes.Any(node => node.EndsWith('*') ? name.StartsWith(node[..^1], StringComparison.Ordinal) : name == node);
 
     private void WarnIfUntrusted(CertificateFiles files)
     {

@@ -48,7 +48,8 @@ internal sealed class DoorRecords(Offset from, int bytesMax, int frameBytes = in
             }
 
             var headers = record.HeaderCount == 0 ? [] : record.Headers.ToList().ConvertAll(header => new DoorHeader(header.Key, header.Value is { } value ? new ReadOnlyMemory<byte>(value) : default(ReadOnlyMemory<byte>?)));
-            _bytes += RecordBytes + record.Key.Span.Length + record.Value.Span.Length + headers.Sum(header => RecordBytes + (3L * header.Name.Length) + (header.Value?.Length ?? 0));
+            var headerBytes = headers.Sum(header => RecordBytes + (3L * header.Name.Length) + (header.Value?.Length ?? 0));
+            _bytes += RecordBytes + record.Key.Span.Length + record.Value.Span.Length + headerBytes;
             if (_bytes > (_items.Count == 0 ? frameBytes : Math.Min(bytesMax, frameBytes)))
             {
                 Next = record.Offset.Value;

@@ -19,7 +19,8 @@ internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterU
 
         public void Start(AlterUserScramCredentialsRequest body)
         {
-            var changes = body.Deletions.Select(each => new Change(each.Name, each.Mechanism, null)).Concat(body.Upsertions.Select(each => new Change(each.Name, each.Mechanism, CredentialOf(each))));
+            var deletions = body.Deletions.Select(each => new Change(each.Name, each.Mechanism, null));
+            var changes = deletions.Concat(body.Upsertions.Select(each => new Change(each.Name, each.Mechanism, CredentialOf(each))));
             foreach (var user in changes.GroupBy(change => change.Name))
             {
                 var part = _response.Results.Count;

@@ -40,7 +40,8 @@ internal sealed class ConsumerGroupDescribeHandler() : RequestHandler<ConsumerGr
             var answer = _response.Groups[part];
             if (reply is not ConsumerGroupDescribed { Error: GroupError.None } described)
             {
-                answer.ErrorCode = (short)((reply as ConsumerGroupDescribed)?.Error ?? (reply as GroupRefused)?.Error ?? GroupError.CoordinatorNotAvailable).ToErrorCode();
+                var error = (reply as ConsumerGroupDescribed)?.Error ?? (reply as GroupRefused)?.Error;
+                answer.ErrorCode = (short)(error ?? GroupError.CoordinatorNotAvailable).ToErrorCode();
                 answer.ErrorMessage = reply is ConsumerGroupDescribed ? $"there is no group {answer.GroupId} of the consumer protocol" : null;
                 return;
             }

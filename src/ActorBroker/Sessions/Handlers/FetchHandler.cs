@@ -73,7 +73,8 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         {
             var partitions = session?.Partitions ?? FetchedPartition.AllOf(body);
             var wanted = partitions.Sum(static partition => (long)Math.Max(0, partition.Wanted.PartitionMaxBytes));
-            var bytesMax = Math.Clamp(body.MaxBytes, 1, request.Quotas.BurstOf(QuotaKey.ConsumerByteRate, request.Node.Settings.FetchBytesMax));    // the first batch is returned whole even above this limit
+            var allowed = request.Quotas.BurstOf(QuotaKey.ConsumerByteRate, request.Node.Settings.FetchBytesMax);
+            var bytesMax = Math.Clamp(body.MaxBytes, 1, allowed);    // the first batch is returned whole even above this limit
             _budget = new FetchBudget(bytesMax);
             _fits = wanted <= bytesMax && partitions.Count <= FewPartitions;
             _bytesLeft = Math.Min(wanted, bytesMax);

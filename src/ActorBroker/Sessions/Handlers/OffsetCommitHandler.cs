@@ -23,7 +23,8 @@ internal sealed class OffsetCommitHandler() : RequestHandler<OffsetCommitRequest
         }
 
         var now = request.Node.Clock.GetUtcNow().ToUnixTimeMilliseconds();
-        var expiresAt = body.RetentionTimeMs < 0 ? -1 : body.RetentionTimeMs > long.MaxValue - now ? long.MaxValue : now + body.RetentionTimeMs;
+        var retentionMs = body.RetentionTimeMs;
+        var expiresAt = retentionMs < 0 ? -1 : retentionMs > long.MaxValue - now ? long.MaxValue : now + retentionMs;
         var isMember = body.GenerationIdOrMemberEpoch >= 0;
         var offsets = body.Topics.SelectMany(topic => topic.Partitions, (topic, partition) =>
         {
