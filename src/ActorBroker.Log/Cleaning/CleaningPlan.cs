@@ -13,8 +13,8 @@ internal readonly record struct CleaningPlan(Offset From, Offset To, Offset Tomb
         var from = Offset.Max(marks.To, segments.First.BaseOffset);
         var dirty = DirtyPart.Of(segments, from, stable, rules, time);
         var tombstonesEnd = Offset.Min(marks.CleanFor(rules.TombstoneRetention, time), rules.TombstonesMax);
-        return dirty.IsWorthIt(rules, time.DeletionMs) ? new CleaningPlan(from, dirty.End, tombstonesEnd)
-            : marks.FirstTombstone != Offset.None && marks.FirstTombstone < tombstonesEnd ? new CleaningPlan(from, from, tombstonesEnd)
-            : null;
+        if (dirty.IsWorthIt(rules, time.DeletionMs)) return new CleaningPlan(from, dirty.End, tombstonesEnd);
+        var hasExpiredTombstones = marks.FirstTombstone != Offset.None && marks.FirstTombstone < tombstonesEnd;
+        return hasExpiredTombstones ? new CleaningPlan(from, from, tombstonesEnd) : null;
     }
 }

@@ -30,7 +30,11 @@ internal readonly record struct DirtyPart(Offset End, long Bytes, long CleanByte
         return part;
     }
 
-    public bool IsWorthIt(CleaningRules rules, long nowMs) =>
-        Bytes > 0
-        && ((double)Bytes / (Bytes + CleanBytes) >= rules.DirtyRatioMin || (rules.LagMax is { } max && OldestMs >= 0 && nowMs - OldestMs > max.TotalMilliseconds));
+    public bool IsWorthIt(CleaningRules rules, long nowMs)
+    {
+        if (Bytes <= 0) return false;
+        var dirtyRatio = (double)Bytes / (Bytes + CleanBytes);
+        var exceedsMaxLag = rules.LagMax is { } max && OldestMs >= 0 && nowMs - OldestMs > max.TotalMilliseconds;
+        return dirtyRatio >= rules.DirtyRatioMin || exceedsMaxLag;
+    }
 }

@@ -92,7 +92,9 @@ internal sealed class AbortedTransactions(ILogFiles files, string folder) : IDis
     /// <summary>Removes entries below the log start offset if there are enough to justify a rewrite. Always keeps the last one.</summary>
     public void DeleteBefore(Offset start)
     {
-        if (Count * EntryBytes <= DeadBytesMax || Math.Min(FirstFrom(start), Count - 1) is var dead && (dead * EntryBytes <= DeadBytesMax || dead < Count / 2)) return;
+        if (Count * EntryBytes <= DeadBytesMax) return;
+        var dead = Math.Min(FirstFrom(start), Count - 1);
+        if (dead * EntryBytes <= DeadBytesMax || dead < Count / 2) return;
         var alive = new byte[(Count - dead) * EntryBytes];
         File.Read(alive, (long)dead * EntryBytes);
         Dispose();

@@ -137,10 +137,10 @@ internal sealed class Segment : IDisposable
     private long AgeMs(long first, long next, long nowMs)
     {
         var (byClock, futureMs) = (nowMs - OpenedAtMs, nowMs + UpkeepTime.AheadMaxMs);
-        return first < 0 || next < 0 ? byClock
-            : first > futureMs ? next > futureMs ? Math.Max(next - first, byClock) : long.MaxValue
-            : next < first - UpkeepTime.AheadMaxMs || next > futureMs ? byClock
-            : next - first;
+        if (first < 0 || next < 0) return byClock;
+        if (first > futureMs) return next > futureMs ? Math.Max(next - first, byClock) : long.MaxValue;
+        var isNextImplausible = next < first - UpkeepTime.AheadMaxMs || next > futureMs;
+        return isNextImplausible ? byClock : next - first;
     }
 
     /// <summary>Produce path 4/8 (b): appends whole batches with one write, and then their sparse index entries. Next:

@@ -60,7 +60,9 @@ public sealed class WaitingRecords : IDisposable
     /// <returns>False: there is more to read.</returns>
     public bool CatchUp()
     {
-        if (_seen < _log.Offsets.Start || _seen > _log.Offsets.End || (_seen > _log.Offsets.Start && _seenEpoch != LeaderEpoch.None && _log.EpochAt(_seen + -1) != _seenEpoch))
+        var isOutsideLog = _seen < _log.Offsets.Start || _seen > _log.Offsets.End;
+        var hasKnownEpoch = _seen > _log.Offsets.Start && _seenEpoch != LeaderEpoch.None;
+        if (isOutsideLog || (hasKnownEpoch && _log.EpochAt(_seen + -1) != _seenEpoch))
         {
             // The log was reset, or an unclean leader election truncated committed records.
             Keep(_log.Offsets.Start);

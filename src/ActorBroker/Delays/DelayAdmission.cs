@@ -88,10 +88,15 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
     private DelayRefusal? WhyNoRetry(TopicPartition partition)
     {
         var partner = RetryTopics.DeadLettersOf(RetryTopics.GroupOf(partition.Topic) ?? "");
-        return !rights.Allows(AccessOperation.Write, ResourceKind.Topic, partner)
-                ? new DelayRefusal(ErrorCode.TopicAuthorizationFailed, $"{rights.User} is not allowed to: Write Topic {partner}, where records of {partition.Topic} go after the last attempt")
-            : RetryPartner.WhyNot(partition.Topic, metadata.Current, defaults) is { } reason ? new DelayRefusal(ErrorCode.InvalidRecord, $"{partition}: {reason}")
-            : null;
+        if (!rights.Allows(AccessOperation.Write, ResourceKind.Topic, partner))
+        {
+            return new DelayRefusal(
+                ErrorCode.TopicAuthorizationFailed,
+                $"{rights.User} is not allowed to: Write Topic {partner}, where records of {partition.Topic} go after the last attempt");
+        }
+
+        var reason = RetryPartner.WhyNot(partition.Topic, metadata.Current, defaults);
+        return reason is null ? null : new DelayRefusal(ErrorCode.InvalidRecord, $"{partition}: {reason}");
     }
 
     /// <summary>An older node would replicate the records, but never release them as leader.</summary>

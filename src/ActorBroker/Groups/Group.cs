@@ -224,7 +224,13 @@ internal sealed class Group(string id, GroupSettings settings)
     {
         if (commit.Generation < 0)
         {
-            return State == GroupState.Empty || commit.IsOfOlderProducer ? GroupError.None : commit.MemberId.Length == 0 && commit.InstanceId is null ? GroupError.UnknownMember : GroupError.IllegalGeneration;
+            if (State == GroupState.Empty || commit.IsOfOlderProducer)
+            {
+                return GroupError.None;
+            }
+
+            var isAnonymous = commit.MemberId.Length == 0 && commit.InstanceId is null;
+            return isAnonymous ? GroupError.UnknownMember : GroupError.IllegalGeneration;
         }
 
         var error = MemberError(commit.MemberId, commit.InstanceId, commit.Generation);

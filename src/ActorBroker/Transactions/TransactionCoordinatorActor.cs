@@ -394,7 +394,10 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     private void OnExpire()
     {
         var now = UpkeepTime.Of(Clock).DeletionMs;
-        foreach (var entry in _entries.Values.Where(each => !each.IsStoring && !NeedsTicks(each) && now - each.State.UpdatedAt > _settings.IdExpiry.TotalMilliseconds).ToArray())
+        var expired = _entries.Values
+            .Where(each => !each.IsStoring && !NeedsTicks(each) && now - each.State.UpdatedAt > _settings.IdExpiry.TotalMilliseconds)
+            .ToArray();
+        foreach (var entry in expired)
         {
             entry.IsStoring = true;
             Records.Write([(TransactionRecords.KeyOf(entry.Id), null)], null, written =>

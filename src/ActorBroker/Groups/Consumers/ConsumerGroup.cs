@@ -180,7 +180,13 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     /// <summary>Re-resolves the subscriptions after a change of topics, pattern matches or ACLs.</summary>
     public void Refresh(ITopicView topics)
     {
-        if (_members.Count > 0 && _subscriptions.Resolve(topics) is var resolved && (!ShapesOf(resolved).SequenceEqual(Topics) || _subscriptions.HaveOtherRights(resolved)))
+        if (_members.Count == 0)
+        {
+            return;
+        }
+
+        var resolved = _subscriptions.Resolve(topics);
+        if (!ShapesOf(resolved).SequenceEqual(Topics) || _subscriptions.HaveOtherRights(resolved))
         {
             History?.Because(ChangeOfTopics(ShapesOf(resolved)));
             Raise();
