@@ -1,9 +1,7 @@
-using System.Collections.Concurrent;
-
 namespace ActorBroker.Objects;
 
 #pragma warning disable RS0030 // only the real stores use it, and the simulation replaces them
-#pragma warning disable CA1001 // the semaphores have no wait handle, and calls may outlive their store
+#pragma warning disable CA1001 // the semaphore has no wait handle, and calls may outlive their store
 
 /// <summary>Runs blocking calls on threads of their own, so that a hung mount cannot starve the pool that actors run on.</summary>
 internal sealed class BlockingCalls
@@ -13,14 +11,10 @@ internal sealed class BlockingCalls
     /// <summary>Takes about 0.1 ms to copy.</summary>
     private const int PieceBytes = 256 << 10;
 
-    /// <summary>Threads are reused for this long, because starting one blocks the caller until it runs.</summary>
-    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan QueueTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
     private readonly SemaphoreSlim _threads = new(ThreadsMax);
-    private readonly SemaphoreSlim _wakeUps = new(0);
-    private readonly ConcurrentQueue<Action> _calls = [];
-    private int _idle;
+    private readonly OnDemandThreads _pool = new("object-store", ThreadsMax);
 
     /// <summary>Splits a large read or write, and offers the core to other threads between the pieces.</summary>
     /// <remarks>These threads can outnumber the cores, and a session's thread that wakes would wait for a whole time slice.</remarks>
@@ -62,7 +56,7 @@ internal sealed class BlockingCalls
 
         // Callers must not continue on these threads: buffers that they return to the shared pool would die with them.
         var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _calls.Enqueue(() =>
+        _pool.Enqueue(() =>
         {
             try
             {
@@ -72,47 +66,11 @@ internal sealed class BlockingCalls
             {
                 result.SetException(failure);
             }
+            finally
+            {
+                _threads.Release();
+            }
         });
-        if (TryTakeIdle())
-        {
-            _wakeUps.Release();
-        }
-        else
-        {
-            new Thread(Work) { IsBackground = true, Name = "object-store" }.UnsafeStart();
-        }
-
         return await result.Task.ConfigureAwait(false);
-    }
-
-    /// <summary>Each start and each wake-up is for exactly one call.</summary>
-    private void Work()
-    {
-        while (_calls.TryDequeue(out var call))
-        {
-            call();
-            Interlocked.Increment(ref _idle);
-            _threads.Release();
-            while (!_wakeUps.Wait(IdleTimeout))
-            {
-                if (TryTakeIdle())
-                {
-                    return;
-                }
-            }
-        }
-    }
-
-    private bool TryTakeIdle()
-    {
-        while (Volatile.Read(ref _idle) is > 0 and var idle)
-        {
-            if (Interlocked.CompareExchange(ref _idle, idle - 1, idle) == idle)
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 }

@@ -13,6 +13,7 @@ internal sealed class FileDeleter
     /// <summary>Each holds a thread and a descriptor. Beyond this number, callers wait.</summary>
     private const int PendingMax = 16;
 
+    private readonly OnDemandThreads _threads = new("file-deleter", PendingMax);
     private int _pending;
 
     /// <summary>A missing file is no error.</summary>
@@ -53,28 +54,25 @@ internal sealed class FileDeleter
 
     private void Close(SafeFileHandle handle)
     {
-        if (Interlocked.Increment(ref _pending) > PendingMax || !TryStart(CloseNow))
+        if (Interlocked.Increment(ref _pending) > PendingMax)
         {
             CloseNow();
+            return;
+        }
+
+        try
+        {
+            _threads.Enqueue(CloseNow);
+        }
+        catch (OutOfMemoryException)
+        {
+            handle.Dispose();    // no thread could be started; the queued call still does the counting later
         }
 
         void CloseNow()
         {
             handle.Dispose();
             Interlocked.Decrement(ref _pending);
-        }
-    }
-
-    private static bool TryStart(ThreadStart work)
-    {
-        try
-        {
-            new Thread(work) { IsBackground = true, Name = "file-deleter" }.UnsafeStart();
-            return true;
-        }
-        catch (OutOfMemoryException)
-        {
-            return false;    // the system's thread limit is reached
         }
     }
 }

@@ -67,6 +67,7 @@ public static class BannedCalls
             new Allowance(Broker + "Limits/", "what all sessions count in; only who finds no room takes the lock"),
             new Allowance("src/ActorBroker.Log/Files/OpenFiles.cs", "the files of all partitions are counted together, and one that is opened has to wait for another one's end"),
             new Allowance("src/ActorBroker.Log/Files/DiskFile.cs", "only one of two concurrent flushes would see an error"),
+            new Allowance("src/Shared/Threading/", "idle threads wait for work"),
             new Allowance(Broker + "Scheduling/", "the threads of dispatchers wait for work"),
             new Allowance(Broker + "Partitions/Tiering/TierResources.cs", "limits background tasks, which wait outside the actors"),
             new Allowance(Broker + "Partitions/SmallMessageQueue.cs", "the way into an actor, where all who send to it meet"),

@@ -1,28 +1,30 @@
-using Akka.Dispatch;
+namespace ActorBroker;
 
-namespace ActorBroker.Scheduling;
-
-#pragma warning disable RS0030 // implements a dispatcher, which the simulation replaces
+#pragma warning disable RS0030 // only real dispatchers, disks and stores use it, and the simulation replaces them
 
 /// <summary>Threads that may block. They start on demand, one after the other, and end when idle.</summary>
-/// <remarks>Any thread. The queue holds each actor's mailbox at most once.</remarks>
+/// <remarks>Thread-safe. The queue has no limit of its own, so each caller bounds the work that it has pending.</remarks>
 internal sealed class OnDemandThreads(string name, int threadsMax)
 {
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
-    private readonly Queue<IRunnable> _queue = [];
+    private readonly Queue<IThreadPoolWorkItem> _queue = [];
 
     /// <summary>The last one is woken first, so that surplus threads time out.</summary>
     private readonly List<AutoResetEvent> _idle = [];
     private int _threads;
     private bool _isWaking;
 
-    public void Enqueue(IRunnable mailbox)
+    /// <inheritdoc cref="Enqueue(IThreadPoolWorkItem)"/>
+    public void Enqueue(Action work) => Enqueue(new ActionItem(work));
+
+    /// <exception cref="OutOfMemoryException">The system's thread limit allows not even one. The item stays queued.</exception>
+    public void Enqueue(IThreadPoolWorkItem item)
     {
         lock (_gate)
         {
-            _queue.Enqueue(mailbox);
+            _queue.Enqueue(item);
             WakeOne();
         }
     }
@@ -49,7 +51,7 @@ internal sealed class OnDemandThreads(string name, int threadsMax)
             }
             catch (OutOfMemoryException) when (_threads > 0)
             {
-                // The system's thread limit is reached. A running thread takes the mailbox later.
+                // The system's thread limit is reached. A running thread takes the item later.
             }
         }
     }
@@ -59,26 +61,26 @@ internal sealed class OnDemandThreads(string name, int threadsMax)
         using var signal = new AutoResetEvent(false);
         do
         {
-            for (var wasWoken = true; TakeOrIdle(signal, wasWoken) is { } mailbox; wasWoken = false)
+            for (var wasWoken = true; TakeOrIdle(signal, wasWoken) is { } item; wasWoken = false)
             {
-                mailbox.Run();
+                item.Execute();
             }
         }
         while (signal.WaitOne(IdleTimeout) || !TryRetire(signal));
     }
 
-    private IRunnable? TakeOrIdle(AutoResetEvent signal, bool wasWoken)
+    private IThreadPoolWorkItem? TakeOrIdle(AutoResetEvent signal, bool wasWoken)
     {
         lock (_gate)
         {
             _isWaking &= !wasWoken;
-            if (!_queue.TryDequeue(out var mailbox))
+            if (!_queue.TryDequeue(out var item))
             {
                 _idle.Add(signal);
             }
 
-            WakeOne();    // this mailbox may block
-            return mailbox;
+            WakeOne();    // this item may block
+            return item;
         }
     }
 
@@ -95,5 +97,10 @@ internal sealed class OnDemandThreads(string name, int threadsMax)
             _threads--;
             return true;
         }
+    }
+
+    private sealed class ActionItem(Action work) : IThreadPoolWorkItem
+    {
+        public void Execute() => work();
     }
 }
