@@ -38,7 +38,7 @@ groups:
         expr: actorbroker_partition_fenced > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} partitions of {{ $labels.instance }} are fenced after a storage error"
+          summary: "{{ $value }} partitions of {{ $labels.instance }} are offline after a storage error"
           description: "/health and the node's log name them and the error. After a full disk, free space: they recover by themselves. Otherwise fix the disk, and restart the node."
 
       - alert: BrokerPartitionsUnderReplicated

@@ -13,7 +13,7 @@ internal sealed record WaitingRecords(IReadOnlyDictionary<string, long>? ByTopic
         var leaders = (await admin.ListTopicsAsync(ct: ct)).SelectMany(topic => topic.Partitions, (_, partition) => partition.Leader).Distinct();
         try
         {
-            var nodes = await Task.WhenAll(leaders.Where(node => node != NodeId.None).Select(node => admin.DescribeFiguresAsync(node, ct: ct)));
+            var nodes = await Task.WhenAll(leaders.Where(node => node != NodeId.None).Select(node => admin.DescribeMetricsAsync(node, ct: ct)));
             return new(nodes.Contains(null) ? null : nodes.SelectMany(node => node!.Topics)
                 .SelectMany(topic => topic.Replicas.Where(replica => replica is { IsLeader: true, Waiting: > 0 }), (topic, replica) => (topic.Name, replica.Waiting))
                 .GroupBy(each => each.Name, each => each.Waiting).ToDictionary(topic => topic.Key, topic => topic.Sum()));

@@ -80,7 +80,7 @@ internal sealed record ClusterLoad(
     {
         try
         {
-            return (node, await admin.DescribeFiguresAsync(node, PatienceOf(admin), ct), null);
+            return (node, await admin.DescribeMetricsAsync(node, PatienceOf(admin), ct), null);
         }
         catch (BrokerException failure)
         {

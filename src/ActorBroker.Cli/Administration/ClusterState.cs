@@ -55,7 +55,7 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
         var cluster = await admin.DescribeClusterAsync(ct: cancellationToken);
         var settings = await Optional(admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken));
         var draining = settings?.Where(node => node.Value.Any(setting => setting is { Name: ClusterAdmin.DrainSetting, Value: "true" })).Select(node => node.Key);
-        var moves = await Optional(admin.ListMovesAsync(ct: cancellationToken)) ?? [];
+        var moves = await Optional(admin.ListReassignmentsAsync(ct: cancellationToken)) ?? [];
         (NodeId Node, string Topics)[] lost = [.. settings?.SelectMany(
             node => node.Value.Where(setting => setting.Name == LostTopicsSetting), (node, setting) => (node.Key, setting.Value ?? "")) ?? []];
         return new ClusterState(cluster, topics, moves, (draining ?? []).ToHashSet())

@@ -91,7 +91,7 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
         if (holders.Length == 0) throw new RegistryException(RegistryError.SchemaNotFound, $"Schema {id} not found.");
         if (holders.Any(each => request.MaySee(each.Subject))) return holders;
         request.Audit($"{AccessOperation.Describe} schema {id}", "no ACL allows it");
-        throw new RegistryException(RegistryError.Forbidden, $"Schema {id} needs permission to describe a topic that has it. An administrator can grant it: actorbroker access allow.");
+        throw new RegistryException(RegistryError.Forbidden, $"Schema {id} needs permission to describe a topic that has it. An administrator can grant it: actorbroker acls allow.");
     }
 
     private SchemaView ViewOf(SubjectVersion version) => new(TextOf(version), version);

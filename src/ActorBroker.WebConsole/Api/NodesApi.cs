@@ -118,10 +118,10 @@ internal static class NodesApi
         call.Details = $"to {string.Join(", ", wish.Nodes)}";
         return wish.Nodes.Length == 0 || wish.Nodes.Min() < 0
             ? throw Refusal.BadRequest("Name at least one target node for the partition.")
-            : call.Admin.MovePartitionsAsync([call.Partition()], [.. wish.Nodes.Select(node => new NodeId(node))], ct: call.Ct);
+            : call.Admin.ReassignPartitionsAsync([call.Partition()], [.. wish.Nodes.Select(node => new NodeId(node))], ct: call.Ct);
     }
 
-    public static Task CancelMoveAsync(Call call) => call.Admin.CancelMovesAsync([call.Partition()], ct: call.Ct);
+    public static Task CancelMoveAsync(Call call) => call.Admin.CancelReassignmentsAsync([call.Partition()], ct: call.Ct);
 
     private static MoveView ViewOf(string topic, PartitionImage partition, Sample sample)
     {

@@ -52,7 +52,7 @@ internal static class SecurityApi
     public static async Task<AclsView> ListAclsAsync(Call call)
     {
         var (access, isWanted) = (AccessOf(call), call.Filter());
-        var rules = (await call.Admin.ListAccessAsync(ct: call.Ct)).Where(rule => isWanted(rule.Principal) || isWanted(rule.Name))
+        var rules = (await call.Admin.ListAclsAsync(ct: call.Ct)).Where(rule => isWanted(rule.Principal) || isWanted(rule.Name))
             .OrderBy(rule => rule.Principal, StringComparer.Ordinal).ThenBy(rule => rule.Resource)
             .ThenBy(rule => rule.Name, StringComparer.Ordinal).ThenBy(rule => rule.Operation);
         return new(access.IsOn, call.PageOf(rules, rule => new AclRow(
@@ -70,7 +70,7 @@ internal static class SecurityApi
         var rules = RulesOf(call, acls);
         return rules.Select(rule => rule.FindProblem() ?? WildcardIn(rule)).OfType<string>().FirstOrDefault() is { } problem
             ? throw Refusal.BadRequest($"No ACL was added: {problem}.")
-            : call.Admin.AddAccessAsync(rules, ct: call.Ct);
+            : call.Admin.CreateAclsAsync(rules, ct: call.Ct);
 
         static string? WildcardIn(AccessRule rule) => rule.Name.EndsWith('*') && (rule.IsPrefix || rule.Name != AccessRule.Everything)
             ? "* is a wildcard only as a whole literal name. Give a prefix without it"
@@ -79,7 +79,7 @@ internal static class SecurityApi
 
     public static async Task DeleteAclsAsync(Call call, Acl[] acls)
     {
-        if (await call.Admin.RemoveAccessAsync(RulesOf(call, acls), ct: call.Ct) == 0) throw Refusal.NotFound("There is no such ACL.");
+        if (await call.Admin.DeleteAclsAsync(RulesOf(call, acls), ct: call.Ct) == 0) throw Refusal.NotFound("There is no such ACL.");
     }
 
     private static AccessSettings AccessOf(Call call) => call.Services.Host.Node.Clients.Access;

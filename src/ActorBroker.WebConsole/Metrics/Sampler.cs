@@ -103,7 +103,7 @@ internal sealed class Sampler
     private async Task<Sample> TakeAsync(CancellationToken end)
     {
         var (admin, began, image) = (_host.Client().Admin, Clock.GetTimestamp(), _host.Node.Metadata.Current);
-        var asked = image.OnlineNodes.ToDictionary(node => node.Id, node => admin.DescribeFiguresAsync(node.Id, NodePatience, end));
+        var asked = image.OnlineNodes.ToDictionary(node => node.Id, node => admin.DescribeMetricsAsync(node.Id, NodePatience, end));
         var listing = admin.ListGroupsAsync(NodePatience, end);
         await Task.WhenAll([.. asked.Values, listing]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         end.ThrowIfCancellationRequested();

@@ -90,7 +90,7 @@ internal sealed class BackupCommand
         {
             // Describe on the cluster distinguishes the operator of an empty cluster from a user whose ACLs are missing.
             const string Nothing = "no topic is backed up: the cluster has none, or none that this user may describe";
-            if (await context.Admin.ListMovesAsync(ct: context.Cancellation).IsNotAllowedAsync())
+            if (await context.Admin.ListReassignmentsAsync(ct: context.Cancellation).IsNotAllowedAsync())
             {
                 throw new CliException($"{Nothing}. It may not describe the cluster either: see `actorbroker acls allow`");
             }

@@ -21,7 +21,7 @@ internal static class GroupsRetryCommand
             var given = context.Get(delays) is { } list ? DelaysOf(list) : null;
             var factor = context.Get(backoff) is { } text ? FactorOf(text) : (double?)null;
             var settings = given ?? (await context.Admin.FindRetriesAsync(group, context.Cancellation))?.Settings
-                ?? throw new CliException($"group '{group}' has no retries: give it some with `actorbroker groups retry {group} --delays 1s,30s,5m`");
+                ?? throw new CliException($"group '{group}' has no retries: configure them with `actorbroker groups retry {group} --delays 1s,30s,5m`");
             if (given is not null || factor is not null || context.Get(attempts) is not null)
             {
                 settings = settings with { Attempts = (int?)context.Get(attempts) ?? settings.Attempts, Backoff = factor ?? settings.Backoff };

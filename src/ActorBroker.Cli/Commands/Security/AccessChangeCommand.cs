@@ -14,7 +14,7 @@ internal static class AccessChangeCommand
 
     public static Command Remove(CliIo io) => Create(io, "remove", "Remove allow ACLs, or deny ACLs with --denied.", isAllowed: true, async (context, rules) =>
     {
-        if (await context.Admin.RemoveAccessAsync(rules, ct: context.Cancellation) == 0)
+        if (await context.Admin.DeleteAclsAsync(rules, ct: context.Cancellation) == 0)
         {
             throw new CliException("there is no such ACL; see: actorbroker acls list");
         }
@@ -27,7 +27,7 @@ internal static class AccessChangeCommand
             throw new UsageException(problem);
         }
 
-        await context.Admin.AddAccessAsync(rules, ct: context.Cancellation);
+        await context.Admin.CreateAclsAsync(rules, ct: context.Cancellation);
         await AclWarnings.WriteAsync(context, rules, areNew: true);
     }
 

@@ -14,7 +14,7 @@ internal static class AccessListCommand
         return new Command("list", "List the ACLs.") { user }.Does(io, async context =>
         {
             var principal = context.Get(user) is { } name ? Principals.Parse(name) : null;
-            var rules = (await context.Admin.ListAccessAsync(ct: context.Cancellation)).Where(rule => principal is null || rule.Principal == principal || rule.Principal == AccessRule.Everybody)
+            var rules = (await context.Admin.ListAclsAsync(ct: context.Cancellation)).Where(rule => principal is null || rule.Principal == principal || rule.Principal == AccessRule.Everybody)
                 .OrderBy(rule => rule.Principal, StringComparer.Ordinal).ThenBy(rule => rule.Resource).ThenBy(rule => rule.Name, StringComparer.Ordinal).ThenBy(rule => rule.Operation).ToArray();
             var table = new TextTable("USER", "MAY", "WHAT", "FROM");
             foreach (var rule in rules)

@@ -23,7 +23,7 @@ internal static class MoveWaiting
     {
         var backoff = new Backoff(context.Io.Clock, Timeout.InfiniteTimeSpan);
         var progress = new Progress(context.Io);
-        while ((await context.Admin.ListMovesAsync(ct: context.Cancellation)).Count(move => move.Partition.Topic == topic && partitions.Contains(move.Partition.Partition)) is > 0 and var left)
+        while ((await context.Admin.ListReassignmentsAsync(ct: context.Cancellation)).Count(move => move.Partition.Topic == topic && partitions.Contains(move.Partition.Partition)) is > 0 and var left)
         {
             progress.Tell($"{Words.Count(left, "partition")} of {partitions.Length} still to move");
             await backoff.WaitAsync(context.Cancellation);

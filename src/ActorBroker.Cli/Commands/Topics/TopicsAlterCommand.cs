@@ -66,7 +66,7 @@ internal static class TopicsAlterCommand
             if (settings.Values.All(ofNode => ofNode.Any(setting => setting.Name == ClusterAdmin.DrainSetting))) throw;
             foreach (var alike in ReplicaPlacement.Plan(topic, nodes, factor).GroupBy(each => string.Join(',', each.Value)))
             {
-                await admin.MovePartitionsAsync([.. alike.Select(each => Named(each.Key))], alike.First().Value, ct: ct);
+                await admin.ReassignPartitionsAsync([.. alike.Select(each => Named(each.Key))], alike.First().Value, ct: ct);
             }
         }
 

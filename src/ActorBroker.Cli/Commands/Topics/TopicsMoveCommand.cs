@@ -21,7 +21,7 @@ internal static class TopicsMoveCommand
             var nodes = context.Get(to) is [_, ..] given ? given : null;    // an option that is not given yields an empty list
             if (nodes is null == !context.Get(cancel)) throw new UsageException("no target: give --to NODE, or --cancel");
             if (context.Get(cancel) && context.Get(wait)) throw new UsageException("there is nothing to wait for: give --cancel or --wait");
-            if (await context.Admin.ListMovesAsync(ct: context.Cancellation).IfServedAsync() is null) throw new CliException("this broker does not support partition reassignment");
+            if (await context.Admin.ListReassignmentsAsync(ct: context.Cancellation).IfServedAsync() is null) throw new CliException("this broker does not support partition reassignment");
             var (topic, partitions, hint) = await FindAsync(context, context.Get(name), (int?)context.Get(one));
             var chosen = nodes is not null
                 ? await MoveAsync(context, topic, partitions, nodes, context.Get(wait))
@@ -75,7 +75,7 @@ internal static class TopicsMoveCommand
         }
 
         var chosen = partitions.Where(partition => !partition.Replicas.SequenceEqual(nodes)).Select(partition => partition.Number).ToArray();
-        await context.Admin.MovePartitionsAsync(Names(topic, partitions), nodes, ct: context.Cancellation);    // also pins the partitions that are already in place
+        await context.Admin.ReassignPartitionsAsync(Names(topic, partitions), nodes, ct: context.Cancellation);    // also pins the partitions that are already in place
         if (mustWait && chosen.Length > 0)
         {
             var elsewhere = await context.UntilMovedAsync(topic, chosen, partition => Array.TrueForAll(nodes, node => partition.Replicas.Contains(node)));
@@ -90,7 +90,7 @@ internal static class TopicsMoveCommand
 
     private static async Task<int[]> CancelAsync(CommandContext context, string topic, IReadOnlyList<PartitionDescription> partitions)
     {
-        var freed = await context.Admin.CancelMovesAsync(Names(topic, partitions), ct: context.Cancellation);
+        var freed = await context.Admin.CancelReassignmentsAsync(Names(topic, partitions), ct: context.Cancellation);
         return freed.Count > 0 ? [.. freed.Select(partition => partition.Partition)] : throw new CliException($"topic '{topic}' has no reassignment in progress and no manual placement: see `actorbroker cluster describe`");
     }
 
