@@ -11,23 +11,24 @@ internal static class Program
     private const int ExitUsage = 2;
     private const int ProblemsShown = 10;
     private static string Usage => $"""
-        usage: ActorBroker.Simulation [--seed N] [--nodes C] [--minutes M] [--lives K] [--seconds S] [--trace FILE] [--lie WHAT]
+        usage: ActorBroker.Simulation [--seed N] [--nodes C] [--minutes M] [--runs K] [--seconds S] [--trace FILE] [--lie WHAT]
                                       [--scenario NAME] [--then OPTIONS]
-          --seed      of the first life (1); each further one has the next
+          --seed      of the first run (1); each further run has the next
           --nodes     of the cluster, 1 to 7 (3); for the scenario growth, 6 to 50
-          --minutes   of virtual time that each life lasts (1)
-          --lives     how many there are (1)
-          --seconds   of real time, after which no further life begins
+          --minutes   of virtual time that each run lasts (1)
+          --runs      the number of runs (1)
+          --seconds   of real time, after which no further run begins
           --scenario  faults (the default), tiered (the same on tiered topics); on 3 nodes or more also
                       {string.Join(", ", Scenarios.Keys)}
           --then      begins another set of options, which runs in the same process
-          --trace     writes all that happens to this file; of several lives, the last
-          --lie       a promise that is broken on purpose, and the run ends when it has found that: UnflushedRecords, UnflushedVotes, ForgottenEpochs, CutLogs,
-                      EarlyAcknowledgements, StaleLeaders, EarlyTombstones, ForgottenCommits, DirtyReads, UnstableEnds, EarlyRevocations or ForgottenPositions
+          --trace     writes all that happens to this file; of several runs, the last
+          --lie       injects a bug, and stops when a checker has found it: UnflushedRecords, UnflushedVotes, ForgottenEpochs, CutLogs,
+                      EarlyAcknowledgements, StaleLeaders, EarlyTombstones, ForgottenCommits, DirtyReads, UnstableEnds, EarlyRevocations,
+                      ForgottenPositions or ForgottenDelays
         """;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
-    private static readonly string[] Options = ["--seed", "--nodes", "--minutes", "--lives", "--seconds", "--trace", "--lie", "--scenario"];
+    private static readonly string[] Options = ["--seed", "--nodes", "--minutes", "--runs", "--seconds", "--trace", "--lie", "--scenario"];
 
     /// <summary>The scenarios beside <c>faults</c> and <c>tiered</c>.</summary>
     private static readonly Dictionary<string, Func<int, int, Trace, IScenario>> Scenarios = new()
@@ -95,7 +96,7 @@ internal static class Program
         var lie = Enum.Parse<Lie>(words.GetValueOrDefault("--lie", nameof(Lie.None)), ignoreCase: true);
         var found = 0;
         var (began, seconds) = (TimeProvider.System.GetTimestamp(), Number(words, "--seconds", int.MaxValue));
-        for (var seed = first; seed < first + Number(words, "--lives", 1) && (lie == Lie.None || found == 0) && TimeProvider.System.GetElapsedTime(began).TotalSeconds < seconds; seed++)
+        for (var seed = first; seed < first + Number(words, "--runs", 1) && (lie == Lie.None || found == 0) && TimeProvider.System.GetElapsedTime(began).TotalSeconds < seconds; seed++)
         {
             using var trace = new Trace(words.GetValueOrDefault("--trace"));
             var run = Scenarios.TryGetValue(words.GetValueOrDefault("--scenario", "faults"), out var create)

@@ -29,8 +29,8 @@ public sealed class SimulationTests(ITestOutputHelper output)
     {
         string[] runs =
         [
-            "--seed 4 --lives 2 --minutes 0.3", "--seed 1 --nodes 1 --minutes 0.3",
-            "--scenario time-limits --lives 3", "--scenario time-limits --nodes 5",
+            "--seed 4 --runs 2 --minutes 0.3", "--seed 1 --nodes 1 --minutes 0.3",
+            "--scenario time-limits --runs 3", "--scenario time-limits --nodes 5",
         ];
 
         var (exitCode, lines) = await RunAsync(runs);
@@ -43,7 +43,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Integration)]
     public async Task A_seed_gives_the_same_run_in_every_process_and_seeds_that_failed_before_pass()
     {
-        const string Three = "--seed 1 --lives 3 --minutes 0.3";
+        const string Three = "--seed 1 --runs 3 --minutes 0.3";
         var (one, other) = (await RunAsync(Three), await RunAsync([Three, .. FailedBefore]));
 
         Assert.Equal((0, 0), (one.ExitCode, other.ExitCode));
@@ -57,7 +57,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     public async Task Each_injected_fault_is_found()
     {
         var (exitCode, lines) = await RunAsync(
-            [.. Lies.Select(each => $"--lie {each.Lie} --nodes {each.Nodes} --seed {each.FirstSeed} --minutes 0.5 --lives 100")]);
+            [.. Lies.Select(each => $"--lie {each.Lie} --nodes {each.Nodes} --seed {each.FirstSeed} --minutes 0.5 --runs 100")]);
 
         Assert.Equal(1, exitCode);
         Assert.Equal(Enum.GetValues<Lie>().Except([Lie.None]), Lies.Select(each => each.Lie).Distinct());
@@ -103,7 +103,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
             ("tiered-deletions", 1),
         ];
 
-        var (exitCode, lines) = await RunAsync([.. scenarios.Select(each => $"--scenario {each.Name} --lives {each.Seeds}")]);
+        var (exitCode, lines) = await RunAsync([.. scenarios.Select(each => $"--scenario {each.Name} --runs {each.Seeds}")]);
 
         Assert.Equal(0, exitCode);
         Assert.Equal(scenarios.Sum(each => each.Seeds), lines.Count(IsWithoutProblems));
@@ -113,7 +113,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Integration)]
     public async Task Tables_have_each_committed_record_once_while_nodes_workers_and_the_store_fail()
     {
-        var (exitCode, lines) = await RunAsync(["--scenario tables --lives 2"]);
+        var (exitCode, lines) = await RunAsync(["--scenario tables --runs 2"]);
 
         Assert.Equal((0, 2), (exitCode, lines.Count(IsWithoutProblems)));
     }
@@ -122,7 +122,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Integration)]
     public async Task Sink_tasks_keep_order_and_offsets_while_workers_fail_and_their_count_changes()
     {
-        var (exitCode, lines) = await RunAsync(["--scenario sink-tasks --lives 2"]);
+        var (exitCode, lines) = await RunAsync(["--scenario sink-tasks --runs 2"]);
 
         Assert.Equal((0, 2), (exitCode, lines.Count(IsWithoutProblems)));
     }
@@ -131,7 +131,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     [Trait(Tier.Name, Tier.Integration)]
     public async Task Linked_cluster_matches_its_source_after_a_planned_and_a_forced_promotion()
     {
-        var (exitCode, lines) = await RunAsync(["--scenario linked-clusters --lives 2"]);
+        var (exitCode, lines) = await RunAsync(["--scenario linked-clusters --runs 2"]);
 
         Assert.Equal((0, 2), (exitCode, lines.Count(IsWithoutProblems)));
     }

@@ -99,7 +99,7 @@ public static class BannedCalls
             new Allowance("tests/ActorBroker.Node.Tests/Compatibility/FirstRelease/", "samples, unchanged"),
             new Allowance("tests/ActorBroker.Benchmarks/", "load has a pace, and time is what is measured"),
             new Allowance("tests/ActorBroker.MultiNode/", "load has a pace"),
-            new Allowance("tests/clients/Drivers/", "load has a pace")),
+            new Allowance("tests/ActorBroker.Clients.Acceptance/Drivers/", "load has a pace")),
         new("spinning", @"\b(Task\.Yield|Thread\.(Yield|SpinWait)|SpinOnce)\(", "Eventually: it takes the time from what it waits for"),
         new("loop that only asks", $@"\bwhile\s*\({Asking}\)\s*(\{{\s*({OnlyWaiting})*\}}|{OnlyWaiting})", "Eventually: it takes the time from what it waits for"),
         new("time limit", @"\bAssert\.(InRange|True)\([^;]*\b(Elapsed|GetElapsedTime)\b(?![^;]*>)", "the test's output: a busy machine is no defect",

@@ -6,7 +6,7 @@ using ActorBroker.Tests.Support;
 
 namespace ActorBroker.Tests.Testing;
 
-/// <summary>Injected faults as they appear on the wire. For the reactions of real clients, see tests/clients/Embedded.</summary>
+/// <summary>Injected faults as they appear on the wire. For the reactions of real clients, see tests/ActorBroker.Clients.Acceptance/Embedded.</summary>
 public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
 {
     private const string Name = "orders";

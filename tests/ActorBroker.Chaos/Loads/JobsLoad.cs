@@ -5,7 +5,7 @@ using ActorBroker.Client;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Tests.Support;
 
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>Numbered jobs in a tiered topic, for the members of a share group. Every tenth job is released once.</summary>
 internal sealed class JobsLoad(BrokerClient client, int slowdown) : IFireLoad

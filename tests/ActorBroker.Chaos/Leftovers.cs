@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using ActorBroker.MultiNode.Conducting;
 
-namespace ActorBroker.Fire;
+namespace ActorBroker.Chaos;
 
 /// <summary>Cleans up this process's temporary files and child processes, because an interrupted or failed run leaves clients running.</summary>
 internal sealed class Leftovers : IDisposable

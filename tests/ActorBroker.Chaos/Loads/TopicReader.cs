@@ -1,7 +1,7 @@
 using ActorBroker.Client;
 using ActorBroker.Messages;
 
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>Handles one record.</summary>
 internal delegate void TakeRecord(int partition, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);

@@ -5,7 +5,7 @@ using ActorBroker.Client;
 using ActorBroker.Client.Connectors;
 using ActorBroker.Tests.Support;
 
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>Numbered JSON records in a tiered topic, which the nodes write to an Iceberg table.</summary>
 /// <param name="client">An administrator's client.</param>
@@ -50,7 +50,7 @@ internal sealed class TableLoad(BrokerClient client, string brokers, int slowdow
     private async Task<IEnumerable<int>> QueryNumbersAsync(CancellationToken end)
     {
         // This directory lacks the tool's dependencies that ASP.NET Core provides, so the tool needs this program's frameworks.
-        var own = Path.Combine(AppContext.BaseDirectory, "ActorBroker.Fire");
+        var own = Path.Combine(AppContext.BaseDirectory, "ActorBroker.Chaos");
         string[] arguments =
         [
             "exec", "--runtimeconfig", $"{own}.runtimeconfig.json", "--depsfile", $"{own}.deps.json",

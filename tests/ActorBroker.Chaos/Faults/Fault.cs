@@ -1,4 +1,4 @@
-namespace ActorBroker.Fire.Faults;
+namespace ActorBroker.Chaos.Faults;
 
 /// <summary>A temporary fault injected into nodes.</summary>
 /// <param name="What">The description for the report.</param>

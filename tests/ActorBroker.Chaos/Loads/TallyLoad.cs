@@ -5,7 +5,7 @@ using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Clients.Acceptance.Native;
 using ActorBroker.Streams;
 
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>A topology that counts all orders exactly once, by the last digit of their numbers. One instance keeps running, and the other joins and leaves.</summary>
 internal sealed class TallyLoad(NativeSystem application, OrdersLoad orders) : IFireLoad

@@ -4,7 +4,7 @@ using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.MultiNode.Support;
 using Xunit.Abstractions;
 
-namespace ActorBroker.Fire.Checks;
+namespace ActorBroker.Chaos.Checks;
 
 /// <summary>The resident memory of one long-lived node over a run, which must have stopped growing at the end.</summary>
 internal sealed class MemoryTrend

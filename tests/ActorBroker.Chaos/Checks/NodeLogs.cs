@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Xunit.Abstractions;
 
-namespace ActorBroker.Fire.Checks;
+namespace ActorBroker.Chaos.Checks;
 
 /// <summary>Finds log lines that would puzzle an operator: warnings and errors that the injected faults do not explain, and output that is not in the log format.</summary>
 internal static partial class NodeLogs

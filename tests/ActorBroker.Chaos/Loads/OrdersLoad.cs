@@ -2,7 +2,7 @@ using System.Globalization;
 using ActorBroker.Benchmarks.Fleet;
 using ActorBroker.Client;
 
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>Numbered records from an idempotent native producer, read by a group with one member.</summary>
 internal sealed class OrdersLoad : IFireLoad, IAsyncDisposable

@@ -3,16 +3,16 @@ using System.Globalization;
 using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Client;
 using ActorBroker.Clients.Acceptance.Drivers;
-using ActorBroker.Fire.Checks;
-using ActorBroker.Fire.Faults;
-using ActorBroker.Fire.Loads;
+using ActorBroker.Chaos.Checks;
+using ActorBroker.Chaos.Faults;
+using ActorBroker.Chaos.Loads;
 using ActorBroker.Messages;
 using ActorBroker.MultiNode.Conducting;
 using ActorBroker.MultiNode.Support;
 using Xunit.Abstractions;
 using NodeCluster = ActorBroker.MultiNode.Cluster;
 
-namespace ActorBroker.Fire;
+namespace ActorBroker.Chaos;
 
 /// <summary>Injects one fault after another into five nodes under load from many clients. Then verifies every history, and compares the nodes' resource usage with the start.</summary>
 /// <param name="disk">The disk of the second-to-last node, or null if it cannot be mounted.</param>

@@ -3,7 +3,7 @@ using System.Globalization;
 using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Client;
 
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>Numbered records that are delayed by some seconds, so that hundreds are pending during every fault.</summary>
 internal sealed class RemindersLoad(BrokerClient client, int seed, int slowdown) : IFireLoad

@@ -1,4 +1,4 @@
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>Topic settings under which most records leave the nodes within a minute, so that the checks read the object store.</summary>
 internal static class Tiering

@@ -4,7 +4,7 @@ using ActorBroker.Client;
 using Confluent.Kafka;
 using Copied = Confluent.Kafka.ConsumeResult<byte[]?, byte[]?>;
 
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>Copies all orders, and commits their offsets, in librdkafka transactions. Instances occasionally crash in the middle of a transaction.</summary>
 internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, OrdersLoad orders) : IFireLoad

@@ -7,7 +7,7 @@ using ActorBroker.Clients.Acceptance.Records;
 using ActorBroker.Tests.Support;
 using Xunit.Abstractions;
 
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>In each round, one client creates a topic and writes to it, and another reads it in a new group. The records are compared and the topic is deleted.</summary>
 internal sealed class RoundsLoad(

@@ -1,4 +1,4 @@
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>A workload that keeps running through all faults and verifies its data afterwards.</summary>
 internal interface IFireLoad

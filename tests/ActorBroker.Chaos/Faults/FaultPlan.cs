@@ -2,7 +2,7 @@ using ActorBroker.MultiNode.Links;
 using ActorBroker.MultiNode.Support;
 using NodeCluster = ActorBroker.MultiNode.Cluster;
 
-namespace ActorBroker.Fire.Faults;
+namespace ActorBroker.Chaos.Faults;
 
 /// <summary>Chooses the next fault.</summary>
 /// <param name="disk">The disk of <see cref="NodeWithSmallDisk"/>, or null for no full-disk faults.</param>

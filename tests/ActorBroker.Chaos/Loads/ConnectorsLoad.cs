@@ -7,7 +7,7 @@ using ActorBroker.MultiNode.Conducting;
 using ActorBroker.Tests.Support;
 using Microsoft.Data.Sqlite;
 
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>Appends numbered lines to a rotating file. Connectors on the nodes copy them to a topic, and from there to a table and a lake.</summary>
 /// <param name="client">An administrator's client.</param>

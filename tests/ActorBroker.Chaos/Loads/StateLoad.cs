@@ -3,7 +3,7 @@ using System.Globalization;
 using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Client;
 
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>The last value of each of a few keys, in a compacted topic.</summary>
 internal sealed class StateLoad(BrokerClient client, int slowdown) : IFireLoad

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Xunit.Abstractions;
 
-namespace ActorBroker.Fire.Checks;
+namespace ActorBroker.Chaos.Checks;
 
 /// <summary>A sample of a node process's resource usage. Linux only.</summary>
 /// <param name="Files">Open file descriptors, including sockets.</param>

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorBroker.Fire;
+namespace ActorBroker.Chaos;
 
 /// <summary>The options of a chaos test run.</summary>
 /// <param name="Time">How long faults are injected. Start-up, the fault-free periods and the checks add about five minutes.</param>

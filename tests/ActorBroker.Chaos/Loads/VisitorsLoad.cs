@@ -4,7 +4,7 @@ using ActorBroker.Benchmarks.Cluster;
 using ActorBroker.Clients.Acceptance.Drivers;
 using Confluent.Kafka;
 
-namespace ActorBroker.Fire.Loads;
+namespace ActorBroker.Chaos.Loads;
 
 /// <summary>A group whose members join and leave, using both the classic and the consumer protocol. Together they must read all orders.</summary>
 internal sealed class VisitorsLoad(ClosedCluster closed, OrdersLoad orders, int seed) : IFireLoad

@@ -2,7 +2,7 @@ using ActorBroker.MultiNode.Support;
 using Xunit.Abstractions;
 using NodeCluster = ActorBroker.MultiNode.Cluster;
 
-namespace ActorBroker.Fire;
+namespace ActorBroker.Chaos;
 
 /// <summary>Runs a plan and reports the outcome as an exit code.</summary>
 internal static class FireCommand

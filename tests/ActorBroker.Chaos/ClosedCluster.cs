@@ -6,7 +6,7 @@ using ActorBroker.MultiNode.Conducting;
 using ActorBroker.MultiNode.Support;
 using NodeCluster = ActorBroker.MultiNode.Cluster;
 
-namespace ActorBroker.Fire;
+namespace ActorBroker.Chaos;
 
 /// <summary>Configures TLS between the nodes, ACLs, an audit log, and an authenticated TLS listener for the workloads. The first listener stays unsecured, for the harness and for external client programs.</summary>
 internal sealed class ClosedCluster : IDisposable
