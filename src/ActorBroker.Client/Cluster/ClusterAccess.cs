@@ -92,11 +92,6 @@ internal sealed class ClusterAccess
     /// <summary>Returns the recipient for requests to, and sessions with, the broker at an address.</summary>
     public ICanTell WayTo(string address) => _wayTo(address);
 
-    /// <exception cref="BrokerUnavailableException">The view does not have the node.</exception>
-    public ICanTell WayTo(NodeId node) => AddressOf(node) is { } address
-        ? _wayTo(address)
-        : throw new BrokerUnavailableException($"Node {node} is not in the client's view of the cluster (number {View.Number}).");
-
     /// <summary><c>host:port</c>; null when it is not known.</summary>
     public string? AddressOf(NodeId node) => View.Nodes.TryGetValue(node, out var known) ? known.Address : null;
 
