@@ -1,6 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
 using ActorBroker.Delays;
+using ActorBroker.Gateway;
 using ActorBroker.Groups;
 using ActorBroker.History;
 using ActorBroker.Log;
@@ -13,7 +14,6 @@ using ActorBroker.Replication;
 using ActorBroker.Restore;
 using ActorBroker.Security.Audit;
 using ActorBroker.Sessions;
-using ActorBroker.Sessions.Door;
 using ActorBroker.Sessions.Fetching;
 using ActorBroker.Sessions.Transport;
 using ActorBroker.Shares;

@@ -1,5 +1,5 @@
 using ActorBroker.Cluster;
-using ActorBroker.Controller;
+using ActorBroker.Controller.Leaders;
 using ActorBroker.Controller.Replication;
 using ActorBroker.Log;
 using ActorBroker.Log.Files;

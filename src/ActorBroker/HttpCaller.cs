@@ -1,7 +1,7 @@
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Audit;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 
 namespace ActorBroker;
 

@@ -1,4 +1,5 @@
 using ActorBroker.Cluster;
+using ActorBroker.Gateway;
 using ActorBroker.Groups;
 using ActorBroker.Limits;
 using ActorBroker.Log;
@@ -7,7 +8,6 @@ using ActorBroker.Messages;
 using ActorBroker.Observability;
 using ActorBroker.Partitions;
 using ActorBroker.Sessions;
-using ActorBroker.Sessions.Door;
 using Akka.Actor;
 
 namespace ActorBroker;

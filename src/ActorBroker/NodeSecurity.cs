@@ -3,7 +3,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Limits;
 using ActorBroker.Security;
 using ActorBroker.Security.Access;
-using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions;
 using ActorBroker.Sessions.Transport;

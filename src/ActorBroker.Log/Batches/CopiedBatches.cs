@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using ActorBroker.Log.Delayed;
 using static ActorBroker.Log.BatchHeaderLayout;
 
 namespace ActorBroker.Log;

@@ -1,3 +1,5 @@
+using ActorBroker.Log.Delayed;
+
 namespace ActorBroker.Log;
 
 /// <summary>Removes superseded records from adjacent segments. Writes nothing until it finds something to remove.</summary>

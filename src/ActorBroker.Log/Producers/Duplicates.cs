@@ -1,3 +1,5 @@
+using ActorBroker.Log.Delayed;
+
 namespace ActorBroker.Log;
 
 /// <summary>Checks that a batch with the sequence numbers of a stored one also has its records.</summary>

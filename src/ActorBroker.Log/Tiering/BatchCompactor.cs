@@ -1,4 +1,5 @@
 using System.Buffers;
+using ActorBroker.Log.Delayed;
 
 namespace ActorBroker.Log;
 

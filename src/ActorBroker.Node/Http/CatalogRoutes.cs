@@ -6,12 +6,12 @@ using System.Text.Json;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Objects;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 using ActorBroker.Topics;
-using Connect::ActorBroker.Tables.Catalogs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Connect::ActorBroker.Tables.Catalogs;
 using static Microsoft.AspNetCore.Http.StatusCodes;
 
 namespace ActorBroker.Node;

@@ -2,9 +2,9 @@ extern alias Connect;
 
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
-using ActorBroker.Sessions.Rights;
-using Connect::ActorBroker.Connect;
+using ActorBroker.Sessions.Authorization;
 using Microsoft.AspNetCore.Http;
+using Connect::ActorBroker.Connect;
 
 namespace ActorBroker.Node;
 

@@ -2,7 +2,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
 using ActorBroker.Sessions;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.Node;

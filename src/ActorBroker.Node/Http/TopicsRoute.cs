@@ -2,7 +2,7 @@ using ActorBroker.Client;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 using ActorBroker.Topics;
 using Microsoft.AspNetCore.Http;
 

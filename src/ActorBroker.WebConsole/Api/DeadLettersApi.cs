@@ -2,7 +2,7 @@ using System.ComponentModel;
 using ActorBroker.Client;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Records;
 using Microsoft.AspNetCore.Http;

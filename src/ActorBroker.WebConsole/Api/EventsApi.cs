@@ -1,6 +1,6 @@
 using ActorBroker.Client;
 using ActorBroker.Messages;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Api;

@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using ActorBroker.Cli.Doctor;
 using ActorBroker.Messages;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Metrics;
 using FindingSeverity = ActorBroker.Cli.Doctor.Severity;

@@ -4,7 +4,7 @@ using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Security.Access;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 using ActorBroker.Topics;
 using ActorBroker.WebConsole.Http;
 using ActorBroker.WebConsole.Records;

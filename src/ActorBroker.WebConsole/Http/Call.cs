@@ -3,7 +3,7 @@ using System.Text.Json;
 using ActorBroker.Client;
 using ActorBroker.Cluster;
 using ActorBroker.Messages;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 using ActorBroker.Topics;
 using ActorBroker.WebConsole.Metrics;
 using Microsoft.AspNetCore.Http;

@@ -1,7 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
 using ActorBroker.Messages;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorBroker.WebConsole.Http;

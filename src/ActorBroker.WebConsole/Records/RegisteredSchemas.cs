@@ -2,7 +2,7 @@ using ActorBroker.Client;
 using ActorBroker.Connect.Codecs;
 using ActorBroker.Connect.Schemas;
 using ActorBroker.Messages;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 using ActorBroker.WebConsole.Http;
 
 namespace ActorBroker.WebConsole.Records;

@@ -1,4 +1,8 @@
 using ActorBroker.Cluster;
+using ActorBroker.Controller.Commands;
+using ActorBroker.Controller.Leaders;
+using ActorBroker.Controller.Nodes;
+using ActorBroker.Controller.Replication;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;

@@ -3,6 +3,7 @@ using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorBroker.Cluster;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Kafka.Wire;
 using ActorBroker.Membership;
 using ActorBroker.Messages;

@@ -1,5 +1,10 @@
 using ActorBroker.Cluster;
+using ActorBroker.Controller.Balancing;
+using ActorBroker.Controller.Commands;
+using ActorBroker.Controller.Leaders;
+using ActorBroker.Controller.Nodes;
 using ActorBroker.Controller.Replication;
+using ActorBroker.Controller.Voters;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Raft;

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using ActorBroker.Cluster;
+using ActorBroker.Controller.Replication;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 

@@ -1,4 +1,6 @@
 using ActorBroker.Cluster;
+using ActorBroker.Controller.Leaders;
+using ActorBroker.Controller.Replication;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;

@@ -1,9 +1,9 @@
 using ActorBroker.Messages;
 using ActorBroker.Observability;
+using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Reads;
 using ActorBroker.Partitions.Replicas;
 using ActorBroker.Partitions.Tiering;
-using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Replication;
 using ActorBroker.Storage;
 using ActorBroker.Topics;

@@ -1,4 +1,4 @@
-using ActorBroker.Controller;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Objects;
 using Akka.Event;
 

@@ -1,5 +1,5 @@
 using ActorBroker.Cluster;
-using ActorBroker.Controller;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Objects;
 
 namespace ActorBroker.Restore;

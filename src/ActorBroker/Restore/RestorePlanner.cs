@@ -1,5 +1,5 @@
 using ActorBroker.Cluster;
-using ActorBroker.Controller;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Objects;
 using ActorBroker.Partitions.Tiering;
 using ActorBroker.Topics;

@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ActorBroker.Cluster;
-using ActorBroker.Controller;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Objects;
 using ActorBroker.Topics;
 

@@ -1,4 +1,4 @@
-using ActorBroker.Controller;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Kafka;
 
 namespace ActorBroker.Sessions;

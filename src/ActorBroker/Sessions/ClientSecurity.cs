@@ -1,6 +1,6 @@
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Audit;
-using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 
 namespace ActorBroker.Sessions;

@@ -5,7 +5,7 @@ using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Partitions;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions;

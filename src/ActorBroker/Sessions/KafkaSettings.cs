@@ -24,7 +24,7 @@ public sealed record KafkaSettings(
     TimeSpan RequestTimeout)
 {
     /// <summary>The node's startup settings, as DescribeConfigs reports them.</summary>
-    internal IReadOnlyList<Handlers.NodeSetting> Described { get; init; } = [];
+    internal IReadOnlyList<Handlers.Configs.NodeSetting> Described { get; init; } = [];
 
     /// <summary>The defaults and bounds of per-group settings; null: groups have none on this node.</summary>
     internal Groups.GroupSettings? Groups { get; init; }

@@ -1,5 +1,5 @@
 using ActorBroker.Messages.Configuration;
-using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Transport;
 

@@ -6,8 +6,8 @@ using ActorBroker.Limits;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Replication;
+using ActorBroker.Sessions.Authorization;
 using ActorBroker.Sessions.Fetching;
-using ActorBroker.Sessions.Rights;
 using Akka.Actor;
 
 namespace ActorBroker.Sessions;

@@ -1,8 +1,8 @@
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
-using ActorBroker.Sessions.Handlers;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
+using ActorBroker.Sessions.Handlers.ClusterInfo;
 
 namespace ActorBroker.Sessions;
 

@@ -1,6 +1,13 @@
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
-using ActorBroker.Sessions.Handlers;
+using ActorBroker.Sessions.Handlers.AccessControl;
+using ActorBroker.Sessions.Handlers.Admin;
+using ActorBroker.Sessions.Handlers.ClusterInfo;
+using ActorBroker.Sessions.Handlers.Configs;
+using ActorBroker.Sessions.Handlers.ConsumerGroups;
+using ActorBroker.Sessions.Handlers.Peers;
+using ActorBroker.Sessions.Handlers.Records;
+using ActorBroker.Sessions.Handlers.Transactional;
 using ActorBroker.Sessions.Sharing;
 
 namespace ActorBroker.Sessions;

@@ -4,6 +4,7 @@ using ActorBroker.Kafka;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Audit;
 using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions.Transport;
 

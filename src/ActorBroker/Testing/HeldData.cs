@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
+using ActorBroker.Gateway;
 using ActorBroker.Groups;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Messages.Door;
 using ActorBroker.Partitions;
-using ActorBroker.Sessions.Door;
 using Akka.Actor;
 
 namespace ActorBroker.Testing;

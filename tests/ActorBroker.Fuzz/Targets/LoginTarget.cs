@@ -3,6 +3,7 @@ using System.Text;
 using ActorBroker.Fuzz.Running;
 using ActorBroker.Kafka.Sasl;
 using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 
 namespace ActorBroker.Fuzz.Targets;
 

@@ -1,4 +1,5 @@
 using ActorBroker.Controller;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Controller;

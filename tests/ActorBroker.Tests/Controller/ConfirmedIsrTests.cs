@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Leaders;
 using ActorBroker.Log;
 using ActorBroker.Membership;
 using ActorBroker.Messages;

@@ -1,5 +1,8 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Balancing;
+using ActorBroker.Controller.Commands;
+using ActorBroker.Controller.Leaders;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Replication;

@@ -1,4 +1,5 @@
 using ActorBroker.Controller;
+using ActorBroker.Controller.Commands;
 using Akka.Actor;
 
 namespace ActorBroker.Tests.Controller;

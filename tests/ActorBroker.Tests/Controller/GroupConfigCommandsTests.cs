@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text;
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Controller;

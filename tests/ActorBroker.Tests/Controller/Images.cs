@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
-using ActorBroker.Controller;
+using ActorBroker.Controller.Balancing;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using FsCheck;

@@ -1,5 +1,5 @@
 using ActorBroker.Cluster;
-using ActorBroker.Controller;
+using ActorBroker.Controller.Balancing;
 using ActorBroker.Messages;
 using FsCheck.Fluent;
 

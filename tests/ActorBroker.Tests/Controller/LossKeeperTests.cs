@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Leaders;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Controller;

@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Balancing;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Controller;

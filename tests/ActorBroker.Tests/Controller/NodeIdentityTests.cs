@@ -1,5 +1,5 @@
 using ActorBroker.Cluster;
-using ActorBroker.Controller;
+using ActorBroker.Controller.Nodes;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Replication;

@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Nodes;
 using ActorBroker.Membership;
 using ActorBroker.Messages;
 using ActorBroker.Replication;

@@ -1,5 +1,7 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Balancing;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Messages;
 
 namespace ActorBroker.Tests.Controller;

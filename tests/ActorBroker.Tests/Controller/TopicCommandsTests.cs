@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Messages;
 using ActorBroker.Topics;
 

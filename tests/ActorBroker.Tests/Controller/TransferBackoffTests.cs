@@ -1,4 +1,4 @@
-using ActorBroker.Controller;
+using ActorBroker.Controller.Leaders;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 

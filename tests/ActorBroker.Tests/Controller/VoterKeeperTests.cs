@@ -1,5 +1,5 @@
 using ActorBroker.Cluster;
-using ActorBroker.Controller;
+using ActorBroker.Controller.Voters;
 using ActorBroker.Raft;
 using ActorBroker.Tests.Controller.Replication;
 

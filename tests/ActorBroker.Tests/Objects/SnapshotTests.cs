@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Objects;

@@ -1,6 +1,7 @@
 using System.Text;
 using ActorBroker.Kafka.Sasl;
 using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 
 namespace ActorBroker.Tests.Security;
 

@@ -1,5 +1,5 @@
 using ActorBroker.Kafka.Messages;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
 
 namespace ActorBroker.Tests.Sessions;
 

@@ -10,6 +10,7 @@ using ActorBroker.Log;
 using ActorBroker.Partitions;
 using ActorBroker.Security.Access;
 using ActorBroker.Security.Login;
+using ActorBroker.Security.Sasl;
 using ActorBroker.Security.Tls;
 using ActorBroker.Sessions;
 using ActorBroker.Tests.Support;

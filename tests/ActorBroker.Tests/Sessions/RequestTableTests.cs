@@ -1,6 +1,6 @@
 using ActorBroker.Kafka;
 using ActorBroker.Sessions;
-using ActorBroker.Sessions.Handlers;
+using ActorBroker.Sessions.Handlers.ClusterInfo;
 
 namespace ActorBroker.Tests.Sessions;
 

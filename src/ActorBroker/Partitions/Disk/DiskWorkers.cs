@@ -1,5 +1,5 @@
 using ActorBroker.Messages;
-using ActorBroker.Partitions.Upkeep;
+using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Storage;
 using Akka.Actor;
 

@@ -1,8 +1,8 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Reads;
 using ActorBroker.Partitions.Tiering;
-using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Topics;
 
 namespace ActorBroker.Partitions.Passivation;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using ActorBroker.Log;
 using ActorBroker.Partitions.Hosting;
-using ActorBroker.Partitions.Upkeep;
+using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Storage;
 using ActorBroker.Topics;
 using Akka.Event;

@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Tiering;
-using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Raft;
 using ActorBroker.Topics;
 

@@ -1,10 +1,10 @@
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Passivation;
 using ActorBroker.Partitions.States;
 using ActorBroker.Partitions.Tiering;
-using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using ActorBroker.Storage;

@@ -1,8 +1,8 @@
 using ActorBroker.Cluster;
 using ActorBroker.Log;
 using ActorBroker.Messages;
+using ActorBroker.Partitions.Maintenance;
 using ActorBroker.Partitions.Replicas;
-using ActorBroker.Partitions.Upkeep;
 using ActorBroker.Raft;
 using ActorBroker.Replication;
 using Akka.Actor;

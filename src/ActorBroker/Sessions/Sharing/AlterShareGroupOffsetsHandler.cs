@@ -3,7 +3,7 @@ using ActorBroker.Groups.Consumers;
 using ActorBroker.Groups.Sharing;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
-using ActorBroker.Sessions.Handlers;
+using ActorBroker.Sessions.Handlers.ConsumerGroups;
 
 namespace ActorBroker.Sessions.Sharing;
 

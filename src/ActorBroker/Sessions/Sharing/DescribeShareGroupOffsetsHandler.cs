@@ -6,7 +6,8 @@ using ActorBroker.Groups.Sharing;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
-using ActorBroker.Sessions.Handlers;
+using ActorBroker.Sessions.Handlers.ConsumerGroups;
+using ActorBroker.Sessions.Handlers.Records;
 using ActorBroker.Shares;
 
 namespace ActorBroker.Sessions.Sharing;

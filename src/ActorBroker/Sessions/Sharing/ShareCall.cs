@@ -4,8 +4,8 @@ using ActorBroker.Groups.Consumers;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
-using ActorBroker.Sessions.Handlers;
-using ActorBroker.Sessions.Rights;
+using ActorBroker.Sessions.Authorization;
+using ActorBroker.Sessions.Handlers.Records;
 using ActorBroker.Shares;
 using Akka.Actor;
 

@@ -4,7 +4,7 @@ using ActorBroker.Groups.Sharing;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
-using ActorBroker.Sessions.Handlers;
+using ActorBroker.Sessions.Handlers.ConsumerGroups;
 
 namespace ActorBroker.Sessions.Sharing;
 

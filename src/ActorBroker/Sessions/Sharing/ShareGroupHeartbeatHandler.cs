@@ -2,7 +2,7 @@ using ActorBroker.Groups;
 using ActorBroker.Groups.Sharing;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
-using ActorBroker.Sessions.Handlers;
+using ActorBroker.Sessions.Handlers.ConsumerGroups;
 using ActorBroker.Topics;
 
 namespace ActorBroker.Sessions.Sharing;

@@ -1,6 +1,7 @@
 using System.Text;
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Commands;
 using ActorBroker.Controller.Replication;
 using ActorBroker.Log;
 

@@ -1,5 +1,6 @@
 using ActorBroker.Cluster;
 using ActorBroker.Controller;
+using ActorBroker.Controller.Replication;
 using ActorBroker.Raft;
 
 namespace ActorBroker.Tests.Controller.Replication;

@@ -1,0 +1,133 @@
+namespace ActorBroker.Log.Delayed;
+
+/// <summary>The pending delayed records: a deterministic state machine over the committed batches of a log.</summary>
+/// <remarks>Replay can start at any offset below which nothing is pending, because releases of earlier records have no effect.</remarks>
+internal sealed class WaitingIndex(IndexFolder folder, long seed) : IDisposable
+{
+    private readonly DueQueue[] _queues = [new(folder), new(folder)];
+
+    /// <summary>Per destination, the records that the leader has dequeued and whose release is not yet committed.</summary>
+    private readonly List<WaitingRecord>[] _taken = [[], []];
+
+    /// <summary>Offsets of the held batches of each producer's open transaction.</summary>
+    private readonly Dictionary<long, Queue<long>> _uncommitted = [];
+    private readonly WaitingCounts _counts = new();
+
+    public CancelledKeys Cancelled { get; } = new(folder, seed);
+
+    public long Count => _counts.Total;
+
+    public bool HasOpenTransactions => _uncommitted.Count > 0;
+
+    /// <summary>No held batch before it is needed; <see cref="Offset.None"/>: none is.</summary>
+    public Offset Oldest => _uncommitted.Values.Select(batches => new Offset(batches.Peek())).Append(_counts.Oldest)
+        .Where(offset => offset != Offset.None).DefaultIfEmpty(Offset.None).MinBy(offset => offset.Value);
+
+    public DueQueue QueueOf(Destination destination) => _queues[(int)destination];
+
+    public List<WaitingRecord> TakenOf(Destination destination) => _taken[(int)destination];
+
+    /// <summary>Schedules the records of a held batch.</summary>
+    /// <param name="position">Of the batch in its segment.</param>
+    /// <param name="since">Offset of the batch, or of the marker that commits it.</param>
+    /// <param name="sinceMs">Time of that.</param>
+    public void Hold(BatchView batch, WaitingBatch held, int position, Offset since, long sinceMs)
+    {
+        var count = 0;
+        Check.That(batch.Bytes.Overlaps(held.Entries, out var at));
+        for (var rest = held.Entries; !rest.IsEmpty;)
+        {
+            var entry = new HeldEntry(rest);
+            var (hold, length) = (entry.Hold, entry.Bytes.Length);
+            if (hold.Cancels) Cancelled.Add(entry.At(0).Key.Span, batch.BaseOffset.Value, at);
+            if (hold.Destination != Destination.Nowhere)
+            {
+                QueueOf(hold.Destination).Add(new WaitingRecord(hold.DueMs(sinceMs), batch.BaseOffset.Value, since.Value, at, length, position, Crc32C.Of(entry.Bytes)));
+                count++;
+            }
+
+            rest = rest[length..];
+            at += length;
+        }
+
+        if (count > 0) _counts.Add(batch.BaseOffset.Value, count);
+    }
+
+    /// <summary>A held batch waits for the end of its transaction.</summary>
+    public void HoldBack(long producerId, Offset batch)
+    {
+        if (!_uncommitted.TryGetValue(producerId, out var batches)) _uncommitted.Add(producerId, batches = new Queue<long>());
+        batches.Enqueue(batch.Value);
+    }
+
+    /// <summary>Takes the first held batch of a producer's transaction, which is over.</summary>
+    public bool TryTakeHeldBack(long producerId, out Offset batch)
+    {
+        batch = _uncommitted.TryGetValue(producerId, out var batches) ? new Offset(batches.Dequeue()) : Offset.None;
+        if (batches is { Count: 0 }) _uncommitted.Remove(producerId);
+        return batches is not null;
+    }
+
+    public void Abort(long producerId) => _uncommitted.Remove(producerId);
+
+    /// <returns>The number of released records.</returns>
+    public int Release(in ReleaseNote note)
+    {
+        var (queue, taken, before) = (QueueOf(note.Destination), TakenOf(note.Destination), Count);
+        while (queue.TryPeek(out var first) && first.CompareTo(note.Last) <= 0)
+        {
+            queue.RemoveFirst();
+            taken.Add(first);
+        }
+
+        foreach (var record in taken)
+        {
+            if (record.CompareTo(note.Last) <= 0 && record.Since < note.Seen.Value) _counts.Remove(record.Batch);
+            else queue.Add(record);
+        }
+
+        taken.Clear();
+        return (int)(before - Count);
+    }
+
+    /// <summary>Requeues the dequeued records.</summary>
+    public void PutBack(Destination destination)
+    {
+        foreach (var record in TakenOf(destination)) QueueOf(destination).Add(record);
+        TakenOf(destination).Clear();
+    }
+
+    /// <summary>Frees excess capacity.</summary>
+    public void Shrink()
+    {
+        Array.ForEach(_queues, queue => queue.Shrink());
+        Array.ForEach(_taken, taken => taken.TrimExcess());
+    }
+
+    public void Save(BinaryWriter to)
+    {
+        for (var i = 0; i < _queues.Length; i++) _queues[i].Save(to, _taken[i]);
+        _counts.Save(to);
+        Cancelled.Save(to);
+        to.Write(_uncommitted.Values.Sum(batches => batches.Count));
+        foreach (var (producerId, batches) in _uncommitted)
+        {
+            foreach (var batch in batches)
+            {
+                to.Write(producerId);
+                to.Write(batch);
+            }
+        }
+    }
+
+    /// <exception cref="InvalidDataException">A file is not as it was saved.</exception>
+    public void Load(BinaryReader saved)
+    {
+        Array.ForEach(_queues, queue => queue.Load(saved));
+        _counts.Load(saved);
+        Cancelled.Load(saved);
+        for (var left = saved.ReadInt32(); left > 0; left--) HoldBack(saved.ReadInt64(), new Offset(saved.ReadInt64()));
+    }
+
+    public void Dispose() => Cancelled.Dispose();
+}

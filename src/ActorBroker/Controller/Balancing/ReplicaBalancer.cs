@@ -1,0 +1,166 @@
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Controller.Balancing;
+
+/// <summary>Spreads replicated partitions over racks, and evenly over nodes. <see cref="Balancer"/> moves single replicas.</summary>
+/// <remarks>Each reassignment adds a rack to a partition, or balances two nodes without losing a rack, so repeated planning terminates.</remarks>
+internal sealed class ReplicaBalancer
+{
+    private readonly ClusterImage _image;
+    private readonly NodeTable _nodes;
+    private readonly int[] _loads;
+    private readonly int[] _slots;
+    private readonly double _tolerable;
+    private readonly int _racks;
+    private readonly bool _lacksRacks;
+    private int _movesLeft;
+
+    private ReplicaBalancer(ClusterImage image, int movesMax, int movesPerNodeMax)
+    {
+        (_image, _nodes, _movesLeft) = (image, new NodeTable(image), movesMax);
+        _loads = _nodes.Zeros();
+        _slots = _nodes.Zeros();
+        Array.Fill(_slots, movesPerNodeMax);
+        _racks = _nodes.Online.DistinctBy(place => _nodes.Nodes[place].Rack).Count();
+        foreach (var partition in image.Topics.Values.SelectMany(topic => topic.Partitions))
+        {
+            _nodes.CountReplicas(partition, _loads);
+            _lacksRacks |= LacksRack(partition);
+            if (partition.Move is { } move)
+            {
+                _movesLeft--;
+                TakeSlot(move.From);
+                TakeSlot(move.To);
+            }
+        }
+
+        _tolerable = Math.Max(1, Balancer.TolerableShare * _loads.Sum() / Math.Max(1, _nodes.Online.Length));
+    }
+
+    /// <param name="movesMax">The limit of concurrent reassignments in the cluster, including those in progress.</param>
+    /// <param name="movesPerNodeMax">The same limit per source or target node.</param>
+    /// <remarks>Cost: one pass over the partitions; when the nodes differ, one more.</remarks>
+    public static IReadOnlyList<Balancer.PlannedMove> Plan(ClusterImage image, int movesMax, int movesPerNodeMax) =>
+        new ReplicaBalancer(image, movesMax, movesPerNodeMax).Plan();
+
+    private bool IsEven => _nodes.Online.Length == 0 || _nodes.Online.Max(place => _loads[place]) - _nodes.Online.Min(place => _loads[place]) <= _tolerable;
+
+    private List<Balancer.PlannedMove> Plan()
+    {
+        List<Balancer.PlannedMove> moves = [];
+        if (_movesLeft <= 0 || (IsEven && !_lacksRacks))
+        {
+            return moves;
+        }
+
+        // Use an order that does not depend on hash codes.
+        foreach (var topic in _image.Topics.Values.Where(topic => topic.Partitions[0].Replicas.Length > 1).OrderBy(topic => topic.Name, StringComparer.Ordinal))
+        {
+            var inTopic = _nodes.Zeros();
+            foreach (var partition in topic.Partitions)
+            {
+                _nodes.CountReplicas(partition, inTopic);
+            }
+
+            foreach (var partition in topic.Partitions)
+            {
+                if (partition is { Move: null, Placed: null, Replicas.Length: > 1 } && _image.LeaderOf(partition) != NodeId.None
+                    && (FindMissingRack(partition) ?? Find(partition, inTopic)) is var (from, to))
+                {
+                    moves.Add(new Balancer.PlannedMove(new TopicPartition(topic.Name, partition.Number), _nodes.Nodes[from].Id, _nodes.Nodes[to].Id));
+                    (_loads[from], _loads[to], inTopic[from], inTopic[to]) = (_loads[from] - 1, _loads[to] + 1, inTopic[from] - 1, inTopic[to] + 1);
+                    (_slots[from], _slots[to]) = (_slots[from] - 1, _slots[to] - 1);
+                    if (--_movesLeft == 0)
+                    {
+                        return moves;
+                    }
+                }
+            }
+        }
+
+        return moves;
+    }
+
+    private bool LacksRack(PartitionImage partition)
+    {
+        if (_racks < 2 || partition.Placed is not null)
+        {
+            return false;
+        }
+
+        var racks = 0;
+        for (var index = 0; index < partition.Replicas.Length; index++)
+        {
+            racks += IndexOfRack(partition, RackOf(partition.Replicas[index])) == index ? 1 : 0;
+        }
+
+        return racks < Math.Min(_racks, partition.Replicas.Length);
+    }
+
+    /// <summary>Moves one of two replicas that share a rack, as they do after a rack was offline, to a rack that has none.</summary>
+    private (int From, int To)? FindMissingRack(PartitionImage partition)
+    {
+        if (!LacksRack(partition) || !partition.Replicas.All(_image.IsOnline))
+        {
+            return null;
+        }
+
+        var from = partition.Replicas.GroupBy(RackOf).MaxBy(rack => rack.Count())!.Select(_nodes.PlaceOf).MaxBy(place => _loads[place]);
+        var to = _nodes.Online.Where(place => IndexOfRack(partition, _nodes.Nodes[place].Rack) < 0).MinBy(place => _loads[place]);
+        return _slots[from] > 0 && _slots[to] > 0 ? (from, to) : null;
+    }
+
+    private int IndexOfRack(PartitionImage partition, string? rack)
+    {
+        for (var index = 0; index < partition.Replicas.Length; index++)
+        {
+            if (RackOf(partition.Replicas[index]) == rack)
+            {
+                return index;
+            }
+        }
+
+        return -1;
+    }
+
+    private string? RackOf(NodeId node) => _image.Nodes.GetValueOrDefault(node)?.Rack;
+
+    /// <summary>Prefers moving a follower, which needs no leader change, and then the nodes whose loads differ most.</summary>
+    private (int From, int To)? Find(PartitionImage partition, int[] inTopic)
+    {
+        (int From, int To)? best = null;
+        var bestRank = (IsFollower: false, Difference: 0);
+        foreach (var replica in partition.Replicas)
+        {
+            var from = _nodes.PlaceOf(replica);
+            if (from < 0 || _slots[from] <= 0 || _nodes.Nodes[from].Status != NodeStatus.Online)
+            {
+                continue;
+            }
+
+            foreach (var to in _nodes.Online)
+            {
+                var rank = (IsFollower: replica != partition.Leader, Difference: _loads[from] - _loads[to]);
+                if (rank.Difference > _tolerable && rank.CompareTo(bestRank) > 0 && _slots[to] > 0 && inTopic[from] > inTopic[to] && !partition.Replicas.Contains(_nodes.Nodes[to].Id)
+                    && KeepsRacksApart(partition, from, to))
+                {
+                    (best, bestRank) = ((from, to), rank);
+                }
+            }
+        }
+
+        return best;
+    }
+
+    private bool KeepsRacksApart(PartitionImage partition, int from, int to) =>
+        _nodes.Nodes[from].Rack == _nodes.Nodes[to].Rack || IndexOfRack(partition, _nodes.Nodes[to].Rack) < 0;
+
+    private void TakeSlot(NodeId node)
+    {
+        if (_nodes.PlaceOf(node) is >= 0 and var place)
+        {
+            _slots[place]--;
+        }
+    }
+}

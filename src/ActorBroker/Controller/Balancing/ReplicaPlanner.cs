@@ -1,0 +1,201 @@
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Security.Access;
+
+namespace ActorBroker.Controller.Balancing;
+
+/// <summary>Plans the next replica additions, replacements and removals. Manual placements come first. Then it moves replicated partitions off drained or lost nodes, and grows internal topics to the default replication factor. The <see cref="Balancer"/> moves single replicas off drained nodes.</summary>
+/// <param name="mustLeave">Whether a node must lose its replicas of replicated partitions.</param>
+/// <param name="isHeld">Whether a partition must not start a reassignment now.</param>
+/// <param name="ownReplicas">The target replication factor of internal topics.</param>
+/// <param name="mayBegin">Whether single-replica internal partitions may start to grow. One that has started always continues, because two replicas are less available than one.</param>
+internal sealed class ReplicaPlanner(
+    ClusterImage image, ClusterLimits limits, Predicate<NodeId> mustLeave, Predicate<TopicPartition> isHeld, int ownReplicas, bool mayBegin)
+{
+    private readonly HashSet<NodeId> _leaving = [.. image.Nodes.Keys.Where(node => mustLeave(node))];
+    private readonly Dictionary<NodeId, int> _busy = [];
+    private readonly List<Balancer.PlannedMove> _wanted = [];
+    private readonly List<Balancer.PlannedMove> _needed = [];
+    private readonly NodeTable _nodes = new(image);
+    private int[]? _loads;
+
+    /// <summary>Some internal partitions still need more replicas. Rebalancing waits until they have them.</summary>
+    public bool HasTooFew { get; private set; }
+
+    /// <returns>At most one reassignment per partition, and none for a partition that has one. All count toward the cluster's limit; automatic ones also obey the per-node limit.</returns>
+    /// <remarks>Cost: one pass over the partitions; when something is to be done, one more, and one when a node has to be chosen.</remarks>
+    public List<Balancer.PlannedMove> Plan()
+    {
+        var free = limits.MovesMax;
+        var isDue = _leaving.Count > 0;
+        foreach (var (topic, partition) in image.Topics.Values.SelectMany(topic => topic.Partitions, (topic, partition) => (topic, partition)))
+        {
+            if (partition.Move is { } move)
+            {
+                HasTooFew |= IsOwn(topic) && move.From == NodeId.None;
+                if (partition.HasMajority(image.IsOnline))
+                {
+                    free--;    // reassignments without a majority may wait indefinitely, and take no slot
+                    Count(move.From == NodeId.None ? partition.Leader : move.From);
+                    Count(move.To);
+                }
+            }
+            else
+            {
+                HasTooFew |= IsTooFew(topic, partition);
+                isDue |= HasTooFew || Reassignment.Of(image, partition) is not null;
+            }
+        }
+
+        if (free > 0 && isDue)
+        {
+            // Use an order that does not depend on hash codes.
+            foreach (var topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+            {
+                foreach (var partition in topic.Partitions)
+                {
+                    PlanOne(topic, partition, free);
+                }
+            }
+        }
+
+        return [.. _wanted.Concat(_needed).Take(Math.Max(0, free))];
+    }
+
+    private void PlanOne(TopicImage topic, PartitionImage partition, int free)
+    {
+        if (partition.Move is not null || image.LeaderOf(partition) == NodeId.None)
+        {
+            return;    // a membership change could not commit without a majority
+        }
+
+        var name = new TopicPartition(topic.Name, partition.Number);
+        if (Reassignment.Of(image, partition) is { } reassignment)
+        {
+            if (_wanted.Count >= free || isHeld(name))
+            {
+                return;
+            }
+
+            if (Step(partition, reassignment) is var (from, to))
+            {
+                _wanted.Add(new Balancer.PlannedMove(name, from, to));
+                return;
+            }
+        }
+
+        if (_wanted.Count + _needed.Count >= free || isHeld(name))
+        {
+            return;
+        }
+
+        if (IsTooFew(topic, partition))
+        {
+            Add(partition, name);
+        }
+        else if (partition.Replicas.Length > 1 && _leaving.Count > 0)
+        {
+            Leave(partition, name);
+        }
+    }
+
+    private static bool IsOwn(TopicImage topic) => topic.IsInternal || ReservedNames.Has(ResourceKind.Topic, topic.Name);
+
+    /// <summary>Internal topics grow automatically, because an operator who adds nodes would overlook them.</summary>
+    private bool IsTooFew(TopicImage topic, PartitionImage partition) => IsOwn(topic) && partition.Placed is null && partition.Replicas.Length < ownReplicas
+        && (mayBegin || partition.Replicas.Length > 1);
+
+    private void Add(PartitionImage partition, TopicPartition name)
+    {
+        if (HasRoom(partition.Leader) && Choose(partition, NodeId.None, HasRoom) is { } place)
+        {
+            _needed.Add(new Balancer.PlannedMove(name, NodeId.None, place));
+            Count(partition.Leader);
+            Count(place);
+        }
+    }
+
+    /// <summary>Moves one replica off a node that must be emptied.</summary>
+    private void Leave(PartitionImage partition, TopicPartition name)
+    {
+        foreach (var replica in partition.Replicas)
+        {
+            if (!_leaving.Contains(replica) || !HasRoom(replica))
+            {
+                continue;
+            }
+
+            var place = Choose(partition, replica, HasRoom);
+            if (place is not null || (image.Nodes[replica].IsGivenUp && !HasPlace(partition)))
+            {
+                _needed.Add(new Balancer.PlannedMove(name, replica, place ?? NodeId.None));
+                Count(replica);
+                Count(place ?? NodeId.None);
+                return;
+            }
+        }
+    }
+
+    /// <summary>Whether any node could take another replica, ignoring the concurrency limits.</summary>
+    private bool HasPlace(PartitionImage partition) =>
+        _nodes.Online.Any(place => _nodes.Nodes[place].Id is var node && !partition.Replicas.Contains(node) && !_leaving.Contains(node));
+
+    /// <summary>Adds first, then replaces, then removes, so the replica count never falls below both the old and the new count.</summary>
+    private (NodeId From, NodeId To)? Step(PartitionImage partition, Reassignment left)
+    {
+        var to = left.Adding.Count > 0 ? left.Adding[0] : NodeId.None;
+        if (left.Adding.Count == 0 && left.Missing > 0)
+        {
+            to = Choose(partition, NodeId.None, _ => true) ?? NodeId.None;
+        }
+
+        var isGrowing = to != NodeId.None && partition.Replicas.Length < partition.Placed!.Length;
+        var from = left.Removing.Count == 0 || isGrowing ? NodeId.None : left.Removing[0];
+        return from == to ? null : (from, to);
+    }
+
+    /// <summary>The node for one more replica: on another rack than the others where there is one, then with the fewest replicas.</summary>
+    /// <param name="leaving">The replica that it replaces.</param>
+    private NodeId? Choose(PartitionImage partition, NodeId leaving, Predicate<NodeId> mayTake)
+    {
+        var loads = _loads ??= Loads();
+        var racks = partition.Replicas.Where(replica => replica != leaving).Select(replica => image.Nodes.GetValueOrDefault(replica)?.Rack).ToHashSet();
+        var (best, hasFreeRack) = (-1, false);
+        foreach (var place in _nodes.Online)
+        {
+            var node = _nodes.Nodes[place].Id;
+            var isEligible = !partition.Replicas.Contains(node) && !_leaving.Contains(node);
+            hasFreeRack |= isEligible && !Rank(place).SharesRack;
+            if (isEligible && mayTake(node) && (best < 0 || Rank(place).CompareTo(Rank(best)) < 0))
+            {
+                best = place;
+            }
+        }
+
+        // A busy node in a rack of its own is worth the wait: the replica would have to move there later.
+        if (best < 0 || (hasFreeRack && Rank(best).SharesRack))
+        {
+            return null;
+        }
+
+        loads[best]++;
+        return _nodes.Nodes[best].Id;
+
+        (bool SharesRack, int Load) Rank(int place) => (racks.Contains(_nodes.Nodes[place].Rack), loads[place]);
+    }
+
+    private int[] Loads()
+    {
+        var loads = _nodes.Zeros();
+        foreach (var partition in image.Topics.Values.SelectMany(topic => topic.Partitions))
+        {
+            _nodes.CountReplicas(partition, loads);
+        }
+
+        return loads;
+    }
+
+    private bool HasRoom(NodeId node) => _busy.GetValueOrDefault(node) < limits.MovesPerNodeMax;
+
+    private void Count(NodeId node) => _busy[node] = _busy.GetValueOrDefault(node) + 1;
+}

@@ -1,0 +1,426 @@
+using System.Collections.Immutable;
+using ActorBroker.Cluster;
+using ActorBroker.Controller.Balancing;
+using ActorBroker.Messages;
+using ActorBroker.Messages.Delivery;
+using ActorBroker.Topics;
+using Akka.Event;
+
+namespace ActorBroker.Controller.Commands;
+
+/// <summary>Creates, changes and deletes topics, and reserves producer ids, while this node leads the metadata log.</summary>
+internal sealed class TopicCommands(IMetadataLeader leadership)
+{
+    private const int ProducerIdsPerReservation = 1000;
+
+    /// <summary>The only value of each setting that nodes before <see cref="MetadataState.TopicDefaultsSince"/> accept; null if they lack the setting.</summary>
+    private static readonly Dictionary<string, string?> OnceFixed = new(StringComparer.Ordinal)
+    {
+        ["cleanup.policy"] = "delete",
+        ["compression.type"] = "producer",
+        ["flush.messages"] = "9223372036854775807",
+        ["message.downconversion.enable"] = null,
+        ["segment.jitter.ms"] = "0",
+    };
+
+    private readonly Queue<(CommandSender Sender, RequestId Id)> _waitingForProducerIds = [];
+    private long _nextProducerId = -1;
+    private long _producerIdsEnd = -1;
+    private bool _reserves;
+    private TopicTotals? _totals;
+
+    private ControllerSettings Settings => leadership.Settings;
+
+    private ClusterImage Tip => leadership.Tip.Image;
+
+    private TopicTotals Totals => _totals = _totals?.Describes(Tip) == true ? _totals : new TopicTotals(Tip);
+
+    public void Create(CreateTopic command, CommandSender sender)
+    {
+        command = command with { Configs = TopicConfigValues.Normalize(command.Configs) };
+        var partitions = command.Assignment.Length > 0 ? command.Assignment.Length
+            : command.Partitions == -1 ? Settings.DefaultPartitions : command.Partitions;
+        if (CannotCreate(command, partitions) is { } refusal)
+        {
+            Refuse(sender, command.Id, refusal.Error, refusal.Message);
+            return;
+        }
+
+        var factor = command.ReplicationFactor == -1 ? Settings.DefaultReplicas.In(Tip) : command.ReplicationFactor;
+        if (Place(command.Assignment, partitions, factor, null) is not { } replicas)
+        {
+            Refuse(sender, command.Id, ControllerError.InvalidReplicationFactor, TooFewNodes(command.Name, factor));
+            return;
+        }
+
+        var created = new TopicCreated(Settings.NewId(), command.Name, command.IsInternal, replicas, command.Configs.ToDictionary(), leadership.Tip.DeletedEpochsEnd);
+        var topic = MetadataState.ImageOf(created);
+        if (command.ValidateOnly)
+        {
+            leadership.Reply(sender, new TopicReady(command.Id, topic));
+            return;
+        }
+
+        var totals = Totals;
+        Propose([created, .. Placed(topic, 0, command.Assignment)], topic, sender, command.Id, () =>
+            leadership.Log.Info("Topic {0} created with {1} partitions of {2} replicas, id {3}", topic.Name, partitions, replicas[0].Length, topic.Id));
+        if (Tip.Topic(topic.Id) is not null)
+        {
+            totals.Add(topic, Tip);
+        }
+    }
+
+    public void Delete(DeleteTopic command, CommandSender sender)
+    {
+        if ((command.TopicId is { } id ? Tip.Topic(id) : Tip.Topic(command.Name)) is not { } topic)
+        {
+            Refuse(sender, command.Id, ControllerError.UnknownTopic, $"Topic '{TopicNames.Shorten(command.Name)}' does not exist.");
+            return;
+        }
+
+        leadership.Propose([new TopicDeleted(topic.Id, topic.Name)], isCommitted =>
+        {
+            if (isCommitted)
+            {
+                leadership.Log.Info("Topic {0} deleted, id {1}", topic.Name, topic.Id);
+                if (RetryPartner.RetryTopicOf(topic.Name, Tip) is { } retry)
+                {
+                    leadership.Log.Warning(
+                        "Topic {0} takes no records until its dead-letter topic {1} is created again", retry, topic.Name);
+                }
+
+                leadership.Reply(sender, new TopicGone(command.Id, topic.Name, topic.Id));
+            }
+            else
+            {
+                NotKnown(sender, command.Id, topic.Name);
+            }
+        });
+    }
+
+    public void CreatePartitions(CreatePartitions command, CommandSender sender)
+    {
+        if (Tip.Topic(command.Name) is not { } topic)
+        {
+            Refuse(sender, command.Id, ControllerError.UnknownTopic, $"Topic '{TopicNames.Shorten(command.Name)}' does not exist.");
+            return;
+        }
+
+        if (topic.IsInternal)
+        {
+            Refuse(sender, command.Id, ControllerError.InvalidTopicName, $"Topic {topic.Name}: the partition count of an internal topic cannot be changed.");
+            return;
+        }
+
+        var added = command.PartitionsTotal - topic.Partitions.Length;
+        if (added <= 0 || command.PartitionsTotal > Settings.PartitionsMax)
+        {
+            Refuse(sender, command.Id, ControllerError.InvalidPartitions,
+                $"Topic {topic.Name} has {topic.Partitions.Length} partitions and cannot have {command.PartitionsTotal}: the count can only increase, to at most {Settings.PartitionsMax}.");
+            return;
+        }
+
+        if (TooManyInAll(added) is { } tooMany)
+        {
+            Refuse(sender, command.Id, ControllerError.InvalidPartitions, tooMany);
+            return;
+        }
+
+        var factor = topic.Partitions[0] is { Placed: { } placed } ? placed.Length : topic.Partitions[0].Replicas.Length;    // the current or target replica count of the existing partitions
+        if (command.Assignment.Length > 0 && (command.Assignment.Length != added || WrongAssignment(command.Assignment, factor) is not null))
+        {
+            Refuse(sender, command.Id, ControllerError.InvalidAssignment,
+                $"Topic {topic.Name}: {WrongAssignment(command.Assignment, factor) ?? $"{command.Assignment.Length} assignments for {added} new partitions."}");
+            return;
+        }
+
+        if (Place(command.Assignment, added, factor, topic) is not { } replicas)
+        {
+            Refuse(sender, command.Id, ControllerError.InvalidReplicationFactor, TooFewNodes(topic.Name, factor));
+            return;
+        }
+
+        var addition = new PartitionsAdded(topic.Name, replicas);
+        var grown = leadership.Tip.Apply(addition).Image.Topics[topic.Name];
+        if (command.ValidateOnly)
+        {
+            leadership.Reply(sender, new TopicReady(command.Id, grown));
+            return;
+        }
+
+        Propose([addition, .. Placed(topic, topic.Partitions.Length, command.Assignment)], grown, sender, command.Id, () =>
+            leadership.Log.Info("Topic {0} has {1} partitions now", topic.Name, command.PartitionsTotal));
+    }
+
+    public void Configure(ConfigureTopic command, CommandSender sender)
+    {
+        var isForAll = command.Name.Length == 0;
+        if ((isForAll ? AllTopics : Tip.Topic(command.Name)) is not { } topic)
+        {
+            Refuse(sender, command.Id, ControllerError.UnknownTopic, $"Topic '{TopicNames.Shorten(command.Name)}' does not exist.");
+            return;
+        }
+
+        var defaults = isForAll ? Settings.Defaults : Settings.Defaults.With(Tip.TopicDefaults);
+
+        // A tool that replaces all settings knows nothing of links, and must not end one or lose its promotion.
+        var replaced = topic.Configs.Keys.Where(name => command.IsWhole && !LinkNames.IsSetting(name));
+        var wrong = SettingChange.Apply(topic.Configs.RemoveRange(replaced), command.Changes, defaults, out var configs)
+            ?? defaults.Validate(configs) ?? WrongDelivery(topic.Name, topic.Configs, configs)
+            ?? StoreRules.WhyNotChange(Settings, Tip, isForAll ? null : topic, configs);
+        if (topic.IsInternal && TopicNames.CleanupPolicyOf(topic.Name) is var policy && configs.GetValueOrDefault("cleanup.policy", policy) != policy)
+        {
+            var why = topic.Name == TopicNames.ClusterEvents
+                ? "its records have no keys"
+                : "the broker needs the last record of each key in it";
+            wrong = $"{why}: cleanup.policy stays {policy}.";
+        }
+
+        if (wrong is not null)
+        {
+            Refuse(sender, command.Id, ControllerError.InvalidConfig, isForAll ? wrong : $"Topic {topic.Name}: {wrong}");
+            return;
+        }
+
+        if (WhyNotYet(isForAll ? Math.Max(MetadataState.TopicDefaultsSince, Since(configs)) : Since(configs)) is { } reason)
+        {
+            Refuse(sender, command.Id, ControllerError.NotAvailable, reason);
+            return;
+        }
+
+        if (command.ValidateOnly || (configs.Count == topic.Configs.Count && configs.All(topic.Configs.Contains)))
+        {
+            leadership.Reply(sender, new TopicReady(command.Id, topic));
+            return;
+        }
+
+        Propose([new TopicConfigured(topic.Name, configs.ToDictionary())], topic with { Configs = configs }, sender, command.Id);
+    }
+
+    /// <summary>The validation error of the delay and retry settings, or null. A retry topic without its dead-letter topic can still be changed.</summary>
+    private string? WrongDelivery(string name, ImmutableDictionary<string, string> before, ImmutableDictionary<string, string> configs) =>
+        name.Length == 0 || TopicNames.IsInternal(name) ? DeliverySettings.WhyNotForAll(configs)
+        : RetryPartner.RetryTopicOf(name, Tip) is { } retry && Settings.Defaults.With(Tip.TopicDefaults).With(configs).IsCompacted
+            ? $"it takes the dead letters of {retry}, and would lose some if it were compacted: cleanup.policy stays delete."
+        : !configs.ContainsKey(DeliverySettingNames.RetryDelays) || before.ContainsKey(DeliverySettingNames.RetryDelays) ? null
+        : RetryPartner.WhyNot(name, Tip, Settings.Defaults);
+
+    /// <summary>A pseudo topic that holds the cluster-wide defaults.</summary>
+    private TopicImage AllTopics => new(Guid.Empty, "", IsInternal: false, [], Tip.TopicDefaults);
+
+    /// <summary>The first metadata version that supports these settings.</summary>
+    private static int Since(ImmutableDictionary<string, string> configs) =>
+        configs.Select(config => VersionFor(config.Key, config.Value)).DefaultIfEmpty().Max();
+
+    private static int VersionFor(string name, string value)
+    {
+        if (TopicConfigValues.NeedsUpgrade(name, value))
+        {
+            return TopicConfigValues.Since;
+        }
+
+        var isNewValue = OnceFixed.TryGetValue(name, out var known) && value != known;
+        return isNewValue ? MetadataState.TopicDefaultsSince : TopicSetting.All[name].Since;
+    }
+
+    private string? WhyNotYet(int version) => version > 0 && leadership.Peers.WhoReadsLess(Tip, Settings.Node.Id, version) is { } node
+        ? $"Node {node} runs an older version of the broker, which does not know this setting, or has not connected yet: upgrade all nodes first, and try again."
+        : null;
+
+    private NodeId? WhoHasNoTransactions() => leadership.Peers.WhoReadsLess(Tip, Settings.Node.Id, MetadataState.TransactionsSince);
+
+    /// <summary>Allocates the next id from the reserved block. Ids left over when this leader's term ends are never used.</summary>
+    public void ReserveProducerId(ReserveProducerId command, CommandSender sender)
+    {
+        _waitingForProducerIds.Enqueue((sender, command.Id));
+        HandOutProducerIds();
+    }
+
+    /// <summary>Discards the reserved IDs, which restored records may have.</summary>
+    public void DropProducerIds() => _nextProducerId = _producerIdsEnd;
+
+    /// <summary>This node has lost the metadata leadership.</summary>
+    public void Abandon() => RefuseProducerIds();
+
+    /// <summary>The validation error of an explicit replica list; null if valid.</summary>
+    public string? WrongReplicas(ImmutableArray<NodeId> replicas)
+    {
+        if (replicas.IsEmpty)
+        {
+            return "a partition needs at least one replica.";
+        }
+
+        foreach (var replica in replicas)
+        {
+            if (!Tip.Nodes.TryGetValue(replica, out var node))
+            {
+                return $"there is no node {replica}.";
+            }
+
+            if (node.Status != NodeStatus.Online)
+            {
+                return $"node {node.Id} is {node.Status.ToString().ToLowerInvariant()}.";
+            }
+        }
+
+        return replicas.Distinct().Count() < replicas.Length ? $"replicas [{string.Join(", ", replicas)}] name a node twice." : null;
+    }
+
+    private (ControllerError Error, string Message)? CannotCreate(CreateTopic command, int partitions)
+    {
+        if (TopicNames.Validate(command.Name) is { } wrongName)
+        {
+            return (ControllerError.InvalidTopicName, $"Topic '{TopicNames.Shorten(command.Name)}': {wrongName}.");
+        }
+
+        if (command.Name == TopicNames.ClusterMetadata || (TopicNames.IsInternal(command.Name) && !command.IsInternal))
+        {
+            return (ControllerError.InvalidTopicName, $"Topic {command.Name}: this name is reserved for an internal topic.");
+        }
+
+        if (Tip.Topics.ContainsKey(command.Name))
+        {
+            return (ControllerError.TopicExists, $"Topic {command.Name} exists already.");
+        }
+
+        if (Totals.FindCollision(command.Name) is { } other)
+        {
+            return (ControllerError.InvalidTopicName, $"Topic {command.Name} differs from topic {other} only in '.' and '_': metrics could not tell them apart.");
+        }
+
+        if (partitions < 1 || partitions > Settings.PartitionsMax)
+        {
+            return (ControllerError.InvalidPartitions, $"Topic {command.Name}: {partitions} partitions; the allowed range is 1 to {Settings.PartitionsMax} (broker.topics.partitions-max).");
+        }
+
+        if (!command.IsInternal && TooManyInAll(partitions) is { } tooMany)
+        {
+            return (ControllerError.InvalidPartitions, tooMany);
+        }
+
+        if (command.ReplicationFactor is 0 or < -1)
+        {
+            return (ControllerError.InvalidReplicationFactor,
+                $"Topic {command.Name}: replication factor {command.ReplicationFactor}; it must be at least 1, or -1 for the cluster's default.");
+        }
+
+        if (command.Assignment.Length > 0 && WrongAssignment(command.Assignment, command.Assignment[0].Length) is { } wrong)
+        {
+            return (ControllerError.InvalidAssignment, $"Topic {command.Name}: {wrong}");
+        }
+
+        var wrongConfig = Settings.Defaults.With(Tip.TopicDefaults).Validate(command.Configs)
+            ?? WrongDelivery(command.Name, command.Configs.Clear(), command.Configs)
+            ?? (command.IsInternal ? null : StoreRules.WhyNotUse(Settings, Tip, Tip.TopicDefaults.SetItems(command.Configs)));
+        return wrongConfig is not null ? (ControllerError.InvalidConfig, $"Topic {command.Name}: {wrongConfig}")
+            : WhyNotYet(Since(command.Configs)) is { } reason ? (ControllerError.NotAvailable, reason)
+            : command.Name == TopicNames.TransactionState && WhoHasNoTransactions() is { } node
+                ? (ControllerError.NotAvailable, $"Node {node} runs an older version of the broker, which has no transactions, or has not connected yet: upgrade all nodes first.")
+            : null;
+    }
+
+    private string? TooManyInAll(int more)
+    {
+        var total = Totals.Partitions + more;
+        return total > Settings.PartitionsTotalMax
+            ? $"The cluster would have {total} partitions; the limit is {Settings.PartitionsTotalMax}. "
+                + "Delete topics, or raise broker.topics.partitions-total-max on all nodes."
+            : null;
+    }
+
+    /// <param name="factor">Replicas of each partition.</param>
+    private string? WrongAssignment(ImmutableArray<ImmutableArray<NodeId>> assignment, int factor)
+    {
+        foreach (var replicas in assignment)
+        {
+            if (WrongReplicas(replicas) is { } wrong)
+            {
+                return wrong;
+            }
+
+            if (replicas.Length != factor)
+            {
+                return $"replicas [{string.Join(", ", replicas)}] are {replicas.Length}, and the topic's other partitions have {factor}.";
+            }
+        }
+
+        return null;
+    }
+
+    /// <param name="factor">Replicas of each partition, where the client has not chosen them.</param>
+    /// <returns>Null if too few nodes are available.</returns>
+    private int[][]? Place(ImmutableArray<ImmutableArray<NodeId>> assignment, int partitions, int factor, TopicImage? existing)
+    {
+        var chosen = assignment.Length > 0 ? assignment
+            : Placement.Assign(Tip, partitions, factor, existing?.Partitions, leadership.IsHeard, Totals);
+        return chosen is { } replicas ? [.. replicas.Select(nodes => nodes.Select(node => node.Value).ToArray())] : null;
+    }
+
+    /// <summary>An explicit assignment is stored as a manual placement, so the balancer leaves it alone.</summary>
+    private static IEnumerable<IMetadataEvent> Placed(TopicImage topic, int first, ImmutableArray<ImmutableArray<NodeId>> assignment) =>
+        assignment.IsEmpty ? []
+        : [new PartitionsPlaced([.. assignment.Select((replicas, i) => new PlacedPartition(
+            topic.Id, first + i, replicas[0].Value, [.. replicas.Select(replica => replica.Value)]))])];
+
+    /// <param name="changed">The topic after the change.</param>
+    /// <param name="tell">Called when it is committed.</param>
+    private void Propose(IReadOnlyList<IMetadataEvent> changes, TopicImage changed, CommandSender sender, RequestId id, Action? tell = null) =>
+        leadership.Propose(changes, isCommitted =>
+        {
+            if (isCommitted)
+            {
+                tell?.Invoke();
+                leadership.Reply(sender, new TopicReady(id, changed));
+            }
+            else
+            {
+                NotKnown(sender, id, changed.Name);
+            }
+        });
+
+    private void HandOutProducerIds()
+    {
+        while (_nextProducerId < _producerIdsEnd && _waitingForProducerIds.TryDequeue(out var waiting))
+        {
+            leadership.Reply(waiting.Sender, new ProducerIdReserved(waiting.Id, _nextProducerId++));
+        }
+
+        if (_waitingForProducerIds.Count == 0 || _reserves)
+        {
+            return;
+        }
+
+        _reserves = true;
+        var first = leadership.Tip.ProducerIdsEnd;
+        leadership.Propose([new ProducerIdsReserved(first + ProducerIdsPerReservation)], isCommitted =>
+        {
+            _reserves = false;
+            if (isCommitted)
+            {
+                (_nextProducerId, _producerIdsEnd) = (first, first + ProducerIdsPerReservation);
+                HandOutProducerIds();
+            }
+            else
+            {
+                RefuseProducerIds();
+            }
+        });
+    }
+
+    private void RefuseProducerIds()
+    {
+        while (_waitingForProducerIds.TryDequeue(out var waiting))
+        {
+            Refuse(waiting.Sender, waiting.Id, ControllerError.NotAvailable, "The metadata leader has changed.");
+        }
+    }
+
+    private void NotKnown(CommandSender sender, RequestId id, string topic) =>
+        Refuse(sender, id, ControllerError.NotAvailable, $"Topic {topic}: the metadata leader has changed; check whether the change was made.");
+
+    private void Refuse(CommandSender sender, RequestId id, ControllerError error, string message) =>
+        leadership.Reply(sender, new ControllerRefused(id, error, message));
+
+    private string TooFewNodes(string topic, int factor) => Tip.PlaceableNodes == 0 ? $"Topic {topic}: no node is online and not draining."
+        : $"Topic {topic}: replication factor {factor} is larger than the number of nodes that can take a replica, {Tip.PlaceableNodes}.";
+}

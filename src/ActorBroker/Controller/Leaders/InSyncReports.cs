@@ -1,0 +1,78 @@
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using ActorBroker.Replication;
+
+namespace ActorBroker.Controller.Leaders;
+
+/// <summary>What the leaders on this node know of their followers. It is reported to the metadata leader in batches, until the image
+/// agrees.</summary>
+/// <remarks>Owner: the controller. Offline nodes are left out of the comparison: when one is lost, its thousands of partitions need no
+/// record to say what its status says already.</remarks>
+internal sealed class InSyncReports(NodeId node)
+{
+    /// <summary>The limit per report. The rest follows in later reports.</summary>
+    public const int PartitionsMax = 5000;
+
+    /// <summary>Kept as long as the leader's term lasts: an earlier report may still be on its way, and reach the image last.</summary>
+    private readonly Dictionary<(Guid Topic, int Partition), FollowersLag> _told = [];
+
+    /// <summary>The image in which the last scan found no difference.</summary>
+    private ClusterImage? _agreed;
+    private (LaggingReplicas Last, long IsrResetCount)? _outstanding;
+
+    /// <summary>The partitions that a scan goes through.</summary>
+    public int Count => _told.Count;
+
+    public void Add(FollowersLag lag) => (_told[(lag.TopicId, lag.Partition.Partition)], _agreed) = (lag, null);
+
+    /// <summary>Whether the last report has been committed or has become invalid, so that the next one need not wait.</summary>
+    public bool IsNextDue(ClusterImage image) => _outstanding is not var (last, resets) || resets != image.IsrResetCount
+        || image.Topic(last.TopicId)?.Partition(last.Partition) is not { } partition || partition.Epoch.Value != last.Epoch
+        || partition.HasOutOfSync([.. last.Nodes.Select(id => new NodeId(id))], image);
+
+    /// <summary>Retracts the report that a partition has no leader: a replica that opens late leads in the epoch that was reported.</summary>
+    public void OnElected(LeaderElected elected)
+    {
+        if (_told.TryGetValue((elected.TopicId, elected.Partition.Partition), out var lag) && lag.OutOfSync.Contains(node))
+        {
+            Add(lag with { Epoch = elected.Epoch, OutOfSync = [] });
+        }
+    }
+
+    /// <summary>The ISR changes that the image lacks; null if none.</summary>
+    /// <param name="sessions">This node's current sessions.</param>
+    public InSyncChanged? Take(ClusterImage image, PeersSeen sessions)
+    {
+        if (ReferenceEquals(image, _agreed))
+        {
+            return null;
+        }
+
+        List<LaggingReplicas> news = [];
+        foreach (var (key, lag) in _told)
+        {
+            var partition = image.Topic(key.Topic)?.Partition(key.Partition);
+            if (partition is null || !partition.IsWith(node) || partition.Epoch > lag.Epoch)
+            {
+                _told.Remove(key);    // it is gone, or has a later leader
+            }
+            else if (partition.Epoch < lag.Epoch || partition.Leader != node)
+            {
+                continue;    // its leader is not known yet
+            }
+            else if (lag.Correction(image, partition, sessions) is { } outOfSync)
+            {
+                news.Add(new LaggingReplicas(key.Topic, key.Partition, lag.Epoch.Value, [.. outOfSync.Select(replica => replica.Value)]));
+                if (news.Count == PartitionsMax)
+                {
+                    break;
+                }
+            }
+        }
+
+        _agreed = news.Count == 0 ? image : null;
+        _outstanding = news.Count == 0 ? null : (news[^1], image.IsrResetCount);
+        return news.Count == 0 ? null : new InSyncChanged([.. news]);
+    }
+}

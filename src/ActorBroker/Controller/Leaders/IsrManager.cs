@@ -1,0 +1,103 @@
+using ActorBroker.Cluster;
+using ActorBroker.Membership;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Controller.Leaders;
+
+/// <summary>On the metadata leader, records the leaders and ISRs that the nodes report, and rejects reports that are out of date.</summary>
+/// <param name="awaitsVote">Whether the metadata quorum still has to make a node a voter.</param>
+internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> awaitsVote)
+{
+    private readonly HashSet<ReportReplicaEmptied> _emptied = [];
+
+    private ClusterImage Image => leadership.Tip.Image;
+
+    /// <summary>The events that follow a node's <see cref="NodeRegistered"/> in the same record.</summary>
+    public static IEnumerable<IMetadataEvent> OnRegistration(ClusterImage image, RegisterNode request)
+    {
+        var node = new NodeId(request.Node);
+        var known = image.Nodes.GetValueOrDefault(node);
+        var isEmpty = known is not null && known.FolderId != request.FolderId;
+        if (image.Supports(IsrResets.Since) && (isEmpty || known?.Process != request.Process))
+        {
+            yield return new NodeStarted(request.Node, request.Process, isEmpty);
+        }
+
+        // The target of a reassignment may already vote. Without its data it must not continue as the same replica.
+        foreach (var topic in isEmpty ? image.Topics.Values : [])
+        {
+            foreach (var partition in topic.Partitions.Where(partition => partition.Move?.To == node))
+            {
+                yield return new MoveCancelled(topic.Id, partition.Number, partition.Move!.Number, MustWithdraw: true);
+            }
+        }
+    }
+
+    public void OnLeaders(ReportLeaders report)
+    {
+        var elected = report.Leaders;
+        var registered = Image.Nodes.GetValueOrDefault(new NodeId(elected.Node))?.Process ?? 0;
+        if (registered != 0 && registered != report.Process)
+        {
+            return;    // from the node's previous process
+        }
+
+        var news = elected.Topics.Where(led => Image.Topic(led.TopicId) is { } topic && IsNews(elected.Node, topic, led)).ToArray();
+        if (news.Length > 0)
+        {
+            leadership.Propose([elected with { Topics = news }]);
+        }
+    }
+
+    public void OnInSync(ReportInSync report)
+    {
+        if (report.IsrResetCount != Image.IsrResetCount)
+        {
+            return;    // the sender reports again when it has seen the reset
+        }
+
+        var knowsLeaderless = leadership.Peers.WhoReadsLess(Image, leadership.Settings.Node.Id, MetadataState.LostLeadershipsSince) is null;
+        List<LaggingReplicas> news = [];
+        foreach (var lagging in report.Change.Partitions)
+        {
+            if (Image.Topic(lagging.TopicId)?.Partition(lagging.Partition) is not { } partition || lagging.Epoch < partition.Epoch.Value
+                || (!knowsLeaderless && lagging.Nodes.Contains(partition.Leader.Value)))
+            {
+                continue;
+            }
+
+            // Operators replace the next disk when the ISR is full, so by then the metadata quorum must be whole too.
+            int[] nodes = [.. lagging.Nodes.Union(partition.Emptied.Where(node => awaitsVote(node)).Select(node => node.Value))];
+            if (!(partition.OutOfSync ?? []).Select(node => node.Value).ToHashSet().SetEquals(nodes))
+            {
+                news.Add(lagging with { Nodes = nodes });
+            }
+        }
+
+        if (news.Count > 0)
+        {
+            leadership.Propose([new InSyncChanged([.. news])]);
+        }
+    }
+
+    public void OnEmptied(ReportReplicaEmptied report) => _emptied.Add(report);
+
+    /// <summary>Writes one record for all emptied replicas: a node that has lost a directory reports thousands.</summary>
+    public void OnTick()
+    {
+        EmptiedReplica[] news = [.. _emptied.Where(IsNews).Select(report => report.Replica).Take(InSyncReports.PartitionsMax)];
+        _emptied.Clear();
+        if (news.Length > 0)
+        {
+            leadership.Propose([new ReplicasEmptied(news)]);
+        }
+    }
+
+    private static bool IsNews(int node, TopicImage topic, LedTopic led) => led.Partitions.Zip(led.Epochs).Any(each =>
+        topic.Partition(each.First) is { } partition && partition.IsWith(new NodeId(node))
+        && (each.Second > partition.Epoch.Value || (each.Second == partition.Epoch.Value && partition.Leader.Value != node)));
+
+    private bool IsNews(ReportReplicaEmptied report) =>
+        Image.Topic(report.Replica.TopicId)?.Partition(report.Replica.Partition) is { } partition
+        && partition.Epoch.Value == report.Epoch && !partition.Emptied.Contains(new NodeId(report.Replica.Node));
+}

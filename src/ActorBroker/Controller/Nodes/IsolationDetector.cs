@@ -1,0 +1,93 @@
+using ActorBroker.Cluster;
+using ActorBroker.Controller.Replication;
+using ActorBroker.Membership;
+using ActorBroker.Messages;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Controller.Nodes;
+
+/// <summary>A node that starts while it cannot reach the others may form an Akka cluster of its own, and Akka never merges two clusters.
+/// So a node without a metadata leader probes the registered nodes that are no members here, and restarts to join them.</summary>
+internal sealed class IsolationDetector(ControllerContext context, MetadataReplica replica, LeaderTracker leader)
+{
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
+
+    private (NodeId Node, string Address)[] _storedPeers = [];
+    private NodeImage[]? _loggedNodes;
+    private TimeSpan _leaderSeen;
+    private TimeSpan _nextProbe;
+
+    private bool IsIsolated => context.Now - _leaderSeen > context.Settings.Timing.MetadataLeaderAbsence;
+
+    public void OnTick()
+    {
+        if (leader.IsKnown)
+        {
+            (_leaderSeen, _loggedNodes) = (context.Now, null);
+        }
+
+        if (replica.Log is null || !IsIsolated || context.Now < _nextProbe)
+        {
+            return;
+        }
+
+        _nextProbe = context.Now + ProbeInterval;
+        var members = context.Peers.Others.Append(context.Peers.Self).ToHashSet();
+
+        // Without a leader the log does not change, and a restarted node cannot learn how much of it is committed.
+        _loggedNodes ??= [.. replica.Log.ReadUncommitted().Nodes.Values];
+        foreach (var node in _loggedNodes.UnionBy(replica.Image.Nodes.Values, node => node.AkkaAddress))
+        {
+            // This node's own former address counts too: another node may have it now. A node may have registered before TLS was enabled.
+            if (Address.TryParse(node.AkkaAddress, out var parsed) && parsed.WithProtocol(context.Peers.Self.Protocol) is var address
+                && !members.Contains(address))
+            {
+                context.Links.At(address).Tell(new FindCluster(replica.ClusterId), context.Self);
+            }
+        }
+    }
+
+    /// <summary>Among isolated nodes, the one with the lowest address stays, and the others join it.</summary>
+    public void OnProbe(FindCluster probe, IActorRef sender, EventStream events)
+    {
+        if (probe.ClusterId != replica.ClusterId)
+        {
+            return;
+        }
+
+        if (!context.Peers.IsUp)
+        {
+            events.Publish(new PeerDiscovered(sender.Path.Address));    // this node has no cluster that the other could join
+            return;
+        }
+
+        var isLower = string.CompareOrdinal(context.Peers.Self.ToString(), sender.Path.Address.ToString()) < 0;
+        if (leader.IsKnown || (IsIsolated && isLower))
+        {
+            sender.Tell(new ClusterFound(replica.ClusterId), context.Self);
+        }
+    }
+
+    public void OnFound(ClusterFound found, Address at, ActorSystem system)
+    {
+        if (!leader.IsKnown && context.Peers.IsUp && found.ClusterId == replica.ClusterId && !context.Peers.Others.Contains(at))
+        {
+            context.Log.Warning("Node {0} was isolated from the cluster at {1}; restarting to rejoin", context.Id, at);
+            _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+        }
+    }
+
+    /// <summary>Stores the addresses that the next start joins: those of the other nodes, or its own if none are left.</summary>
+    public void Applied(ClusterImage image)
+    {
+        var others = image.Nodes.Values.Where(node => node.Id != context.Id && !node.IsGivenUp)
+            .OrderBy(node => node.Id.Value).Select(node => (node.Id, node.AkkaAddress)).ToArray();
+        if (!others.SequenceEqual(_storedPeers))
+        {
+            _storedPeers = others;
+            replica.StorePeers(
+                others.Length == 0 && image.Nodes.TryGetValue(context.Id, out var self) ? [(self.Id, self.AkkaAddress)] : others);
+        }
+    }
+}

@@ -1,0 +1,208 @@
+using ActorBroker.Cluster;
+using ActorBroker.Controller.Replication;
+using ActorBroker.Membership;
+using ActorBroker.Raft;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Controller.Nodes;
+
+/// <summary>Registers this node with its cluster or bootstraps a new one, and responds to the registrations of other nodes.</summary>
+/// <param name="onComplete">Called once, with the first image that is recent enough to serve.</param>
+internal sealed class NodeRegistration(
+    ControllerContext context, MetadataReplica replica, LeaderTracker leader, Action<ClusterImage> onComplete)
+{
+    private static readonly TimeSpan VerifyInterval = TimeSpan.FromSeconds(1);
+
+    private readonly NodeAdmission _admission = new(context.Peers, () => context.Now);
+    private TimeSpan _nextVerification;
+
+    public bool IsComplete { get; private set; }
+
+    public void Advance()
+    {
+        if (IsComplete)
+        {
+            return;
+        }
+
+        if (_admission.IsDue())
+        {
+            AskAll(Request());
+        }
+
+        if (_admission.IsReminderDue())
+        {
+            context.Log.Warning(
+                "No metadata leader has responded yet. A majority of the voters must be running, with their data: start them. "
+                + "If they or their data are lost for good, see `actorbroker-node force-new-quorum --help`");
+        }
+
+        if (replica.Log is null && _admission.MayFound)
+        {
+            Bootstrap();
+        }
+
+        CompleteIfCaughtUp();
+    }
+
+    public void OnLeaderChanged()
+    {
+        if (!IsComplete)
+        {
+            AskLeader();
+        }
+    }
+
+    /// <summary>The departure or the registration of this node's previous process can be committed after this one's registration. Only a
+    /// registration undoes that, so call this on each tick until a shutdown begins.</summary>
+    public void RenewIfDeparted()
+    {
+        var (node, self) = (replica.Image.Nodes.GetValueOrDefault(context.Id), context.Settings.Node);
+        var showsPreviousProcess = node is { Process: not 0 } && node.Process != context.Settings.Process
+            && node.FolderId == self.FolderId && node.AkkaAddress == self.AkkaAddress;
+        if (IsComplete && (node is { IsOnline: false, IsLeaving: true, IsGivenUp: false } || showsPreviousProcess) && _admission.IsDue())
+        {
+            AskLeader();
+        }
+    }
+
+    /// <summary>A process that was removed or replaced during a network partition gets no more metadata, so it has to ask.
+    /// Call this on each tick until a shutdown begins.</summary>
+    public void VerifyIfInDoubt()
+    {
+        var (image, self) = (replica.Image, context.Settings.Node);
+        var seemsRegistered = image.Nodes.GetValueOrDefault(self.Id) is { } node
+            && node.FolderId == self.FolderId && node.AkkaAddress == self.AkkaAddress;
+        if (!IsComplete || (leader.IsKnown && seemsRegistered))
+        {
+            _nextVerification = context.Now + VerifyInterval;
+        }
+        else if (context.Now >= _nextVerification && image.Supports(RegisterNode.VerifiedSince))
+        {
+            _nextVerification = context.Now + VerifyInterval;
+            AskAll(Request() with { IsRunning = true });
+        }
+    }
+
+    public void OnRequest(RegisterNode request, IActorRef sender)
+    {
+        if (leader.Local is { } local)
+        {
+            local.Register(request, sender);
+        }
+        else if (request.IsRunning)
+        {
+            return;    // only the leader's image is certain
+        }
+        else if (IsComplete && request.ClusterId != Guid.Empty && request.ClusterId != replica.ClusterId)
+        {
+            var reason = NodeRegistry.OtherCluster(request.ClusterId, context.Node.Published.Current);
+            sender.Tell(new NodeRejected(reason, request.FolderId), context.Self);
+        }
+        else
+        {
+            sender.Tell(new AskElsewhere(replica.Log is not null), context.Self);
+        }
+    }
+
+    public void OnNotLeader(AskElsewhere response, Address from) => _admission.Answered(from, response.HasMetadata);
+
+    public void OnAccepted(NodeAccepted accepted, Address from)
+    {
+        if (accepted.FolderId is { } folder && folder != context.Settings.Node.FolderId)
+        {
+            return;    // for the previous process at this address: an empty node must not take over its vote
+        }
+
+        if (replica.Log is not null && (accepted.ClusterId != replica.ClusterId || accepted.Incarnation != replica.Incarnation))
+        {
+            Fail($"its data folder {context.Node.Storage.DataFolder} holds metadata of cluster {ClusterImage.TextOf(replica.ClusterId)}, "
+                + $"incarnation {replica.Incarnation}, and the cluster expects {ClusterImage.TextOf(accepted.ClusterId)}, incarnation "
+                + $"{accepted.Incarnation}. If the node has run with another data folder since, use that one. "
+                + "Otherwise start it with an empty data folder, while the other nodes run");
+            return;
+        }
+
+        _admission.Accepted(from.HasLocalScope ? context.Peers.Self : from, accepted.Version);
+        if (replica.Log is null)
+        {
+            context.Log.Info("Node {0} follows the metadata of cluster {1}", context.Id, ClusterImage.TextOf(accepted.ClusterId));
+            replica.Join(accepted.ClusterId, accepted.Incarnation, HardState.New(accepted.Membership.ToMembership().Membership));
+        }
+
+        CompleteIfCaughtUp();
+    }
+
+    public void OnRejected(NodeRejected rejected, ActorSystem system)
+    {
+        if ((rejected.FolderId is { } folder && folder != context.Settings.Node.FolderId) || rejected.IsRunning != IsComplete)
+        {
+            return;    // for the previous process at this address, or for a request that no longer matters
+        }
+
+        if (IsComplete)
+        {
+            context.Log.Warning("This process is no longer node {0}: {1}; restarting to register again", context.Id, rejected.Reason);
+            _ = CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+        }
+        else
+        {
+            Fail(rejected.Reason);
+        }
+    }
+
+    public void CompleteIfCaughtUp()
+    {
+        var image = replica.Image;
+        if (!IsComplete && _admission.MayServe && image.Version >= _admission.Version && image.Nodes.ContainsKey(context.Id))
+        {
+            IsComplete = true;
+            onComplete(image);
+        }
+    }
+
+    private void Fail(string reason) => context.Node.Broker.Tell(new NodeRejected(reason));
+
+    private void AskAll(RegisterNode request)
+    {
+        foreach (var other in context.Peers.Others)
+        {
+            context.Links.At(other).Tell(request, context.Self);
+        }
+
+        leader.Local?.Register(request, context.Self);
+    }
+
+    private void AskLeader()
+    {
+        var target = leader.Local is not null ? context.Self : leader.Remote is { } link ? context.Links.At(link.Address) : null;
+        target?.Tell(Request(), context.Self);
+    }
+
+    private void Bootstrap()
+    {
+        var storage = context.Node.Storage;
+        if (storage.Files.ListFolders(storage.PartitionsFolder) is { Count: > 0 and var count })
+        {
+            // In a new cluster they would belong to no topic.
+            Fail($"its data folder has {count} partitions and no metadata, and no other node knows of a cluster: restore "
+                + $"{storage.MetadataFolder}, start the other nodes, or move {storage.PartitionsFolder} away to start empty");
+            return;
+        }
+
+        context.Log.Info("No existing cluster found: node {0} bootstraps a new one", context.Id);
+        replica.Join(context.Settings.NewId(), 0, HardState.New(new Raft.Membership([new ReplicaId(context.Id.Value)])));
+    }
+
+    private RegisterNode Request()
+    {
+        var node = context.Settings.Node;
+        return new RegisterNode(
+            node.Id.Value, node.FolderId, replica.ClusterId, replica.Incarnation, node.Host, node.Port, node.Rack, node.AkkaAddress,
+            node.Listeners, MetadataState.EventsVersion)
+        {
+            Process = context.Settings.Process,
+        };
+    }
+}

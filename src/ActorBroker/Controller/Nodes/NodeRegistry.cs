@@ -1,0 +1,339 @@
+using ActorBroker.Cluster;
+using ActorBroker.Controller.Commands;
+using ActorBroker.Controller.Leaders;
+using ActorBroker.Controller.Voters;
+using ActorBroker.Membership;
+using ActorBroker.Messages;
+using ActorBroker.Replication;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Controller.Nodes;
+
+/// <summary>Tracks node registration and liveness on the metadata leader.</summary>
+internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMembership> membership)
+{
+    private readonly HashSet<NodeId> _proposed = [];
+    private readonly Dictionary<NodeId, TimeSpan> _leaving = [];
+    private readonly NodeIdConflicts _conflicts = new(leadership);
+
+    /// <summary>A shutdown request expires if the node does not repeat it within this time.</summary>
+    private static readonly TimeSpan LeavingForgottenAfter = TimeSpan.FromSeconds(10);
+
+    public void Register(RegisterNode command, IActorRef client)
+    {
+        var id = new NodeId(command.Node);
+        var known = leadership.Tip.Image.Nodes.GetValueOrDefault(id);
+        if (command.IsRunning)
+        {
+            Verify(command, known, client);
+            return;
+        }
+
+        if (WhyNotJoin(command, known) is { } reason)
+        {
+            Reject(command, client, reason);
+            return;
+        }
+
+        if (known is not null && _conflicts.Exists(command, known))
+        {
+            if (_conflicts.IsConfirmed(command, known))
+            {
+                Reject(command, client,
+                    $"node id {id} is in use by the node at {known.AkkaAddress}: choose another id (--node-id, broker.node-id)");
+            }
+
+            return;
+        }
+
+        if (_proposed.Contains(id))
+        {
+            return;    // a retry while the first request is pending
+        }
+
+        var isSameFolder = known is not null && known.FolderId == command.FolderId;
+        var incarnation = known is null ? IncarnationOfStranger(command) : isSameFolder ? known.Incarnation : known.Incarnation + 1;
+        if (known is not null && !isSameFolder)
+        {
+            leadership.Log.Warning("Node {0} is back with another data folder: data held only in the old one is lost", id);
+        }
+
+        // Propose even if nothing changes: the commit proves that this leader's image is current.
+        List<IMetadataEvent> events = [new NodeRegistered(
+            command.Node, incarnation, command.FolderId, command.Host, command.Port, command.Rack, command.AkkaAddress, command.Listeners)];
+        if (known is not null && (!known.IsOnline || known.IsLeaving))
+        {
+            events.Add(new NodeStatusChanged(command.Node, IsAlive: true, known.IsDrained, IsLeaving: false));
+        }
+
+        events.AddRange(IsrManager.OnRegistration(leadership.Tip.Image, command));
+        _leaving.Remove(id);
+        _proposed.Add(id);
+        leadership.Propose(events, isCommitted =>
+        {
+            _proposed.Remove(id);
+
+            // If the node has left and is being removed, its next process must not take this response for its own.
+            if (isCommitted && leadership.Tip.Image.Nodes.ContainsKey(id))
+            {
+                // A node repeats its request until it gets the response, so log only changes.
+                if (known is not { IsOnline: true } || known.AkkaAddress != command.AkkaAddress)
+                {
+                    leadership.Log.Info("Node {0} {1} at {2}, Kafka clients at {3}:{4}", id, known is null ? "joined" : "is back", command.AkkaAddress, command.Host, command.Port);
+                }
+
+                Accept(client, incarnation, command.FolderId);
+            }
+        });
+    }
+
+    /// <summary>Offline nodes count too, because they may still run replicas on the other side of a network split.</summary>
+    public void RaiseClusterVersion()
+    {
+        const int Version = MetadataState.EventsVersion;
+        var (image, versions) = (leadership.Tip.Image, leadership.Peers.Versions);
+        if (!image.Supports(Version)
+            && image.Nodes.Keys.All(node => node == leadership.Settings.Node.Id || versions.GetValueOrDefault(node) >= Version))
+        {
+            leadership.Propose([new ClusterUpgraded(Version)]);
+        }
+    }
+
+    public void Drain(DrainNode command, CommandSender sender)
+    {
+        var image = leadership.Tip.Image;
+        if (!image.Nodes.TryGetValue(command.Node, out var node))
+        {
+            leadership.Reply(sender, new ControllerRefused(command.Id, ControllerError.UnknownNode, $"There is no node {command.Node}."));
+            return;
+        }
+
+        if (command.IsDraining && !image.Nodes.Values.Any(other => other.Id != node.Id && other.Status == NodeStatus.Online))
+        {
+            leadership.Reply(sender, new ControllerRefused(
+                command.Id, ControllerError.NoOtherNode, $"Node {node.Id} cannot be drained: no other node is online to take its replicas."));
+            return;
+        }
+
+        if (node.IsDrained == command.IsDraining)
+        {
+            leadership.Reply(sender, new NodeChanged(command.Id, node.Id, node.Status));
+            return;
+        }
+
+        leadership.Propose([new NodeStatusChanged(node.Id.Value, node.IsOnline, command.IsDraining, node.IsLeaving, node.IsGivenUp)], isCommitted =>
+        {
+            if (isCommitted && leadership.Committed.Nodes.TryGetValue(command.Node, out var changed))
+            {
+                leadership.Log.Info("Node {0} {1}", node.Id, command.IsDraining ? "is drained: its partitions are being reassigned" : "is back in service");
+                leadership.Reply(sender, new NodeChanged(command.Id, node.Id, changed.Status));
+            }
+            else
+            {
+                leadership.Reply(sender, new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; try again."));
+            }
+        });
+    }
+
+    public void Throttle(ThrottleNode command, CommandSender sender)
+    {
+        if (!leadership.Tip.Image.Nodes.TryGetValue(command.Node, out var node))
+        {
+            leadership.Reply(sender, new ControllerRefused(command.Id, ControllerError.UnknownNode, $"There is no node {command.Node}."));
+            return;
+        }
+
+        var before = node.Throttle ?? NodeThrottle.None;
+        var throttle = command.Changes.Aggregate(before, (throttle, change) => throttle.With(change));
+        if (throttle == before)
+        {
+            leadership.Reply(sender, new NodeChanged(command.Id, node.Id, node.Status));
+            return;
+        }
+
+        leadership.Propose([new NodeThrottled(node.Id.Value, throttle)], isCommitted => leadership.Reply(sender, isCommitted
+            ? new NodeChanged(command.Id, node.Id, node.Status)
+            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; try again.")));
+    }
+
+    /// <summary>Handles a controlled shutdown. The node first gives up its vote if that benefits the quorum.</summary>
+    public void Leave(LeaveNode command, IActorRef client)
+    {
+        var image = leadership.Tip.Image;
+        var id = new NodeId(command.Node);
+        if (!image.Nodes.TryGetValue(id, out var node))
+        {
+            client.Tell(new LeaveProgress(0, MayGo: true));
+            return;
+        }
+
+        if (command.IsGone)
+        {
+            Gone(node);
+            return;
+        }
+
+        _leaving[id] = leadership.Now;
+        if (!node.IsLeaving)
+        {
+            leadership.Propose([new NodeStatusChanged(node.Id.Value, node.IsOnline, node.IsDrained, IsLeaving: true)], isCommitted =>
+            {
+                if (isCommitted)
+                {
+                    leadership.Log.Info("Node {0} is shutting down", id);
+                }
+            });
+        }
+
+        // Nodes that are shutting down too cannot take over the vote.
+        var group = membership().ToMembership().Membership;
+        var mustGiveVote = image.Nodes.Values.Any(other => other.Id != id && other.Status == NodeStatus.Online)
+            && group.Voters.Any(voter => voter.Node == command.Node) && VoterKeeper.IsOneVoteTooMany(group, image);
+        client.Tell(new LeaveProgress(Held(image, id).Alone, node.IsLeaving && !mustGiveVote));
+    }
+
+    /// <summary>Compares the members that Akka.Cluster sees with the image.</summary>
+    public void OnTick()
+    {
+        _conflicts.OnTick();
+        List<IMetadataEvent> events = [];
+        foreach (var node in leadership.Tip.Image.Nodes.Values)
+        {
+            var isAlive = leadership.Peers.IsReachable(node) || node.Id == leadership.Settings.Node.Id;
+            if (!isAlive && node is { IsOnline: true, IsLeaving: true, IsDrained: true })
+            {
+                Gone(node);    // its process can end before its last message is sent
+            }
+            else if (!isAlive && node.IsOnline)
+            {
+                var (stopped, held) = StoppedWithout(node.Id);
+                leadership.Log.Warning(
+                    "Node {0} at {1} cannot be reached: {2} partitions are offline until a majority of their replicas is back, {3} are under-replicated", node.Id, node.AkkaAddress, stopped, held - stopped);
+                events.Add(new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, node.IsLeaving));
+            }
+            else if (isAlive && !node.IsOnline && !node.IsLeaving)
+            {
+                leadership.Log.Info("Node {0} at {1} is reachable again", node.Id, node.AkkaAddress);
+                events.Add(new NodeStatusChanged(node.Id.Value, IsAlive: true, node.IsDrained, IsLeaving: false));
+            }
+            else if (isAlive && node.IsLeaving && node.IsOnline && IsForgotten(node.Id))
+            {
+                events.Add(new NodeStatusChanged(node.Id.Value, IsAlive: true, node.IsDrained, IsLeaving: false));
+            }
+        }
+
+        if (events.Count > 0)
+        {
+            leadership.Propose(events);
+        }
+    }
+
+    /// <summary>How many of the node's partitions lose their majority without it, and how many it holds.</summary>
+    private (int Stopped, int Held) StoppedWithout(NodeId node)
+    {
+        var image = leadership.Tip.Image;
+        var held = image.Topics.Values.SelectMany(topic => topic.Partitions).Where(partition => partition.Replicas.Contains(node)).ToArray();
+        return (held.Count(partition => partition.Replicas.Count(IsThere) * 2 <= partition.Replicas.Length), held.Length);
+
+        bool IsThere(NodeId other) => other != node && image.Nodes.TryGetValue(other, out var found)
+            && (other == leadership.Settings.Node.Id || leadership.Peers.IsReachable(found));
+    }
+
+    /// <summary>Counts the node's single-replica and replicated partitions.</summary>
+    private static (int Alone, int Shared) Held(ClusterImage image, NodeId node)
+    {
+        var (alone, shared) = (0, 0);
+        foreach (var topic in image.Topics.Values)
+        {
+            foreach (var partition in topic.Partitions)
+            {
+                if (partition.Replicas.Contains(node))
+                {
+                    _ = partition.Replicas.Length == 1 ? alone++ : shared++;
+                }
+            }
+        }
+
+        return (alone, shared);
+    }
+
+    private bool IsForgotten(NodeId node)
+    {
+        if (_leaving.TryAdd(node, leadership.Now))
+        {
+            return false;    // the previous leader got the request; restart the timeout
+        }
+
+        return leadership.Now - _leaving[node] > LeavingForgottenAfter;
+    }
+
+    private void Gone(NodeImage node)
+    {
+        _leaving.Remove(node.Id);
+        var (alone, shared) = Held(leadership.Tip.Image, node.Id);
+        leadership.Log.Info("Node {0} has left{1}", node.Id, alone > 0 ? "; its partitions are offline until it is back" : "");
+        leadership.Propose([alone + shared == 0
+            ? new NodeRemoved(node.Id.Value)
+            : new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, IsLeaving: true)]);
+    }
+
+    /// <summary>The incarnation of a node that is not in the image. With an empty data directory it has lost its Raft state, so it must not reuse an incarnation that is still in the metadata quorum.</summary>
+    private int IncarnationOfStranger(RegisterNode command)
+    {
+        if (command.ClusterId != Guid.Empty)
+        {
+            return command.Incarnation;
+        }
+
+        var group = membership();
+        var known = group.Voters.Concat(group.Learners).Where(replica => replica.Node == command.Node);
+        return known.Select(replica => replica.Incarnation + 1).Append(command.Incarnation).Max();
+    }
+
+    private void Accept(IActorRef client, int incarnation, Guid folder) =>
+        client.Tell(new NodeAccepted(leadership.Committed.ClusterId, incarnation, membership(), leadership.Committed.Version, folder));
+
+    private string? WhyNotJoin(RegisterNode command, NodeImage? known)
+    {
+        var (image, id) = (leadership.Tip.Image, command.Node);
+        return command.ClusterId != Guid.Empty && command.ClusterId != image.ClusterId ? OtherCluster(command.ClusterId, image)
+            : leadership.Tip.GivenUpFolders.Contains(command.FolderId)
+                ? $"node {id} was removed with its data, and its replicas were reassigned: start it with an empty data folder"
+            : command.EventsVersion < image.ClusterVersion
+                ? $"node {id} is too old for a cluster with metadata version {image.ClusterVersion}: upgrade it"
+            : known is null ? StoreRules.WhyNotGrow(leadership.Settings, image)
+            : IsSuperseded(command, known)
+                ? $"node {id} has run with another data folder since this one, last at {known.AkkaAddress}: use that one. "
+                    + "If it is lost, start the node with an empty data folder, while the other nodes run"
+            : null;
+    }
+
+    /// <summary>To register an older data directory would raise the incarnation, and lock out the current directory as well.</summary>
+    private static bool IsSuperseded(RegisterNode command, NodeImage known) =>
+        command.ClusterId != Guid.Empty && command.FolderId != known.FolderId && command.Incarnation <= known.Incarnation;
+
+    /// <summary>Tells a running process that it was removed or replaced while it could not be reached.</summary>
+    private void Verify(RegisterNode command, NodeImage? known, IActorRef client)
+    {
+        var isCurrent = known?.FolderId == command.FolderId && known.AkkaAddress == command.AkkaAddress;
+        if (!isCurrent && command.ClusterId == leadership.Tip.Image.ClusterId)
+        {
+            Reject(command, client, known is null
+                ? $"node {command.Node} was removed from the cluster"
+                : $"another process has registered as node {command.Node}, at {known.AkkaAddress}");
+        }
+    }
+
+    private void Reject(RegisterNode command, IActorRef client, string reason)
+    {
+        leadership.Log.Warning("Node {0} at {1} is refused: {2}", command.Node, command.AkkaAddress, reason);
+        client.Tell(new NodeRejected(reason, command.FolderId, command.IsRunning));
+    }
+
+    /// <summary>Why a node with another cluster's data folder is refused.</summary>
+    public static string OtherCluster(Guid folder, ClusterImage image) =>
+        $"its data folder belongs to cluster {ClusterImage.TextOf(folder)}, and this is cluster {image.ClusterIdText}: "
+        + "start it with the seeds of its own cluster. If an empty seed has formed this cluster by mistake, stop and empty that seed, "
+        + "and start it after the others. Only to discard this node's data, start it with an empty data folder";
+}

@@ -1,0 +1,145 @@
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Security.Access;
+
+namespace ActorBroker.Sessions.Authorization;
+
+/// <summary>The permissions that one API requires, and how its response is filtered.</summary>
+/// <remarks>Immutable; any thread.</remarks>
+internal abstract class RequestRule(ApiKey key)
+{
+    public ApiKey Key { get; } = key;
+
+    /// <summary>Returns a missing permission that denies the whole request, or null.</summary>
+    public abstract Need? FindLack(NodeServices node, ClientRights rights, IRequest body);
+
+    /// <summary>Removes the unauthorized parts from the request.</summary>
+    /// <param name="lacks">Receives, for each affected list, the first missing permission and the error response for those parts.</param>
+    /// <returns>Whether any authorized part remains.</returns>
+    public abstract bool TakeForbidden(NodeServices node, ClientRights rights, IRequest body, List<(Need Lack, IResponse Answer)> lacks);
+
+    /// <summary>Removes from a response what the client may not see.</summary>
+    public abstract void Hide(NodeServices node, ClientRights rights, IRequest body, IResponse answer);
+}
+
+/// <inheritdoc/>
+internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
+    where TRequest : class, IRequest
+{
+    /// <summary>So many forbidden items are named in their errors. Building each error by itself is slow.</summary>
+    private const int NamedItemsMax = 100;
+
+    private readonly List<Func<NodeServices, ClientRights, TRequest, Need?>> _lacks = [];
+    private readonly List<Taking> _parts = [];
+    private readonly List<Action<NodeServices, ClientRights, TRequest, IResponse>> _hidden = [];
+
+    private delegate bool Taking(NodeServices node, ClientRights rights, TRequest body, List<(Need Lack, IResponse Answer)> lacks);
+
+    /// <summary>Requires a permission for the whole request.</summary>
+    /// <param name="need">Returns null if the request needs none.</param>
+    public RequestRule<TRequest> Whole(Func<TRequest, Need?> need) => Lacks((_, rights, body) => need(body) is { } needed && !needed.IsMet(rights) ? needed : null);
+
+    /// <summary>Like <see cref="Whole"/>, with a custom check.</summary>
+    public RequestRule<TRequest> Lacks(Func<NodeServices, ClientRights, TRequest, Need?> find)
+    {
+        _lacks.Add(find);
+        return this;
+    }
+
+    /// <summary>Requires a permission for each item of a list. The authorized items are still served.</summary>
+    /// <param name="need">Null: the item needs none.</param>
+    public RequestRule<TRequest> Each<TItem>(Func<TRequest, List<TItem>?> list, Func<NodeServices, TRequest, TItem, Need?> need)
+    {
+        _parts.Add((node, rights, body, lacks) =>
+        {
+            if (list(body) is not { Count: > 0 } items)
+            {
+                return true;
+            }
+
+            var (allowed, forbidden) = (new List<TItem>(), new List<(TItem Item, Need Lack)>());
+            foreach (var item in items)
+            {
+                if (need(node, body, item) is { } needed && !needed.IsMet(rights))
+                {
+                    forbidden.Add((item, needed));
+                }
+                else
+                {
+                    allowed.Add(item);
+                }
+            }
+
+            if (forbidden.Count == 0)
+            {
+                return true;
+            }
+
+            lacks.Add((forbidden[0].Lack, Refuse(body, items, forbidden)));
+            Replace(items, allowed);
+            return allowed.Count > 0;
+        });
+        return this;
+    }
+
+    /// <summary>Filters a response list to the items that the client is authorized for.</summary>
+    public RequestRule<TRequest> Shows<TResponse, TItem>(Func<TResponse, List<TItem>?> list, Func<TItem, Need?> need)
+        where TResponse : class, IResponse =>
+        Hides<TResponse>((_, rights, _, answer) => list(answer)?.RemoveAll(item => need(item) is { } needed && !needed.IsMet(rights)));
+
+    /// <summary>Like <see cref="Shows"/>, with a custom filter.</summary>
+    public RequestRule<TRequest> Hides<TResponse>(Action<NodeServices, ClientRights, TRequest, TResponse> hide)
+        where TResponse : class, IResponse
+    {
+        _hidden.Add((node, rights, body, answer) => hide(node, rights, body, (TResponse)answer));
+        return this;
+    }
+
+    public override Need? FindLack(NodeServices node, ClientRights rights, IRequest body)
+    {
+        foreach (var find in _lacks)
+        {
+            if (find(node, rights, (TRequest)body) is { } lack)
+            {
+                return lack;
+            }
+        }
+
+        return null;
+    }
+
+    public override bool TakeForbidden(NodeServices node, ClientRights rights, IRequest body, List<(Need Lack, IResponse Answer)> lacks)
+    {
+        var isLeft = true;
+        foreach (var take in _parts)
+        {
+            isLeft &= take(node, rights, (TRequest)body, lacks);
+        }
+
+        return isLeft;
+    }
+
+    public override void Hide(NodeServices node, ClientRights rights, IRequest body, IResponse answer) => _hidden.ForEach(hide => hide(node, rights, (TRequest)body, answer));
+
+    /// <summary>The response that gives each forbidden item its own error. Overwrites <paramref name="items"/>, the request's list.</summary>
+    private static IResponse Refuse<TItem>(TRequest body, List<TItem> items, List<(TItem Item, Need Lack)> forbidden)
+    {
+        List<IResponse> responses = [];
+        var groups = forbidden.Index().GroupBy(
+            each => (each.Item.Lack.Error, Message: each.Index < NamedItemsMax ? each.Item.Lack.Refusal : "not allowed"), each => each.Item.Item);
+        foreach (var group in groups)
+        {
+            Replace(items, [.. group]);
+            responses.Add(MessageShape.Refuse(body, group.Key.Error, group.Key.Message));
+        }
+
+        responses[1..].ForEach(other => MessageShape.Add(responses[0], other));
+        return responses[0];
+    }
+
+    private static void Replace<T>(List<T> list, List<T> items)
+    {
+        list.Clear();
+        list.AddRange(items);
+    }
+}

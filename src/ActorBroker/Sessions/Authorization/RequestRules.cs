@@ -1,0 +1,194 @@
+using System.Collections.Frozen;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+using ActorBroker.Security.Access;
+using static ActorBroker.Messages.AccessOperation;
+using static ActorBroker.Messages.ResourceKind;
+
+namespace ActorBroker.Sessions.Authorization;
+
+/// <summary>The permissions that each API requires, as in Kafka. Every client API must be listed. Peers authenticate separately and need none.</summary>
+internal static class RequestRules
+{
+    private const sbyte TopicConfig = 2;
+    private const sbyte GroupConfig = 32;
+    private const sbyte TransactionCoordinator = 1;
+
+    private static readonly RequestRule[] All =
+    [
+        // Version negotiation and authentication come before authorization.
+        Free<ApiVersionsRequest>(ApiKey.ApiVersions),
+        Free<SaslHandshakeRequest>(ApiKey.SaslHandshake),
+        Free<SaslAuthenticateRequest>(ApiKey.SaslAuthenticate),
+        new RequestRule<DescribeClusterRequest>(ApiKey.DescribeCluster).Whole(body => body.IncludeFigures ? Need.OnCluster(Describe) : null),
+
+        // Records.
+        new RequestRule<ProduceRequest>(ApiKey.Produce)
+            .Whole(body => body.TransactionalId is { } id ? new Need(Write, TransactionalId, id) : null)
+            .Each(body => body.TopicData, (_, _, topic) => On(Write, topic.Name)),
+
+        // FetchHandler checks Read on each topic, since a request need not name what it reads. Pending delayed records are for backups
+        // and links: no permission on a topic reveals them.
+        new RequestRule<FetchRequest>(ApiKey.Fetch).Whole(body => body.DelayedRecords != 0 ? Need.OnCluster(DescribeConfigs) : null),
+        new RequestRule<ListOffsetsRequest>(ApiKey.ListOffsets).Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Name)),
+        new RequestRule<OffsetForLeaderEpochRequest>(ApiKey.OffsetForLeaderEpoch).Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Topic)),
+        new RequestRule<DeleteRecordsRequest>(ApiKey.DeleteRecords).Each(body => body.Topics, (_, _, topic) => On(Delete, topic.Name)),
+
+        // Topics.
+        new RequestRule<MetadataRequest>(ApiKey.Metadata)
+            .Each(body => body.Topics, (node, body, topic) => NameOf(node, topic.Name, topic.TopicId) is not { } name ? null
+                : body.AllowAutoTopicCreation && node.AutoCreate && node.Metadata.Current.Topic(name) is null ? new Need(Create, Topic, name, OrOnCluster: true)
+                : On(Describe, name))
+            .Shows((MetadataResponse answer) => answer.Topics, topic => On(Describe, topic.ErrorCode == 0 ? topic.Name : null)),
+        new RequestRule<DescribeTopicPartitionsRequest>(ApiKey.DescribeTopicPartitions)
+            .Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Name))
+            .Shows((DescribeTopicPartitionsResponse answer) => answer.Topics, topic => On(Describe, topic.ErrorCode == 0 ? topic.Name : null)),
+        new RequestRule<CreateTopicsRequest>(ApiKey.CreateTopics).Each(body => body.Topics, (_, _, topic) => new Need(Create, Topic, topic.Name, OrOnCluster: true)),
+        new RequestRule<DeleteTopicsRequest>(ApiKey.DeleteTopics)
+            .Each(body => body.TopicNames, (_, _, name) => On(Delete, name))
+            .Each(body => body.Topics, (node, _, topic) => On(Delete, node, topic.Name, topic.TopicId)),
+        new RequestRule<CreatePartitionsRequest>(ApiKey.CreatePartitions).Each(body => body.Topics, (_, _, topic) => On(Alter, topic.Name)),
+        new RequestRule<DescribeConfigsRequest>(ApiKey.DescribeConfigs).Each(body => body.Resources, (_, _, each) => OnConfig(DescribeConfigs, each.ResourceType, each.ResourceName)),
+        new RequestRule<AlterConfigsRequest>(ApiKey.AlterConfigs).Each(body => body.Resources, (_, _, each) => OnConfig(AlterConfigs, each.ResourceType, each.ResourceName)),
+        new RequestRule<IncrementalAlterConfigsRequest>(ApiKey.IncrementalAlterConfigs)
+            .Each(body => body.Resources, (_, _, each) => OnConfig(AlterConfigs, each.ResourceType, each.ResourceName)),
+        new RequestRule<DescribeProducersRequest>(ApiKey.DescribeProducers).Each(body => body.Topics, (_, _, topic) => On(Read, topic.Name)),
+
+        // Groups.
+        new RequestRule<FindCoordinatorRequest>(ApiKey.FindCoordinator)
+            .Whole(body => body.CoordinatorKeys.Count == 0 ? OfCoordinator(body, body.Key) : null)
+            .Each(body => body.CoordinatorKeys, (_, body, key) => OfCoordinator(body, key)),
+        OnGroup<JoinGroupRequest>(ApiKey.JoinGroup, Read, body => body.GroupId),
+        OnGroup<SyncGroupRequest>(ApiKey.SyncGroup, Read, body => body.GroupId),
+        OnGroup<HeartbeatRequest>(ApiKey.Heartbeat, Read, body => body.GroupId),
+        OnGroup<LeaveGroupRequest>(ApiKey.LeaveGroup, Read, body => body.GroupId),
+        OnGroup<ConsumerGroupHeartbeatRequest>(ApiKey.ConsumerGroupHeartbeat, Read, body => body.GroupId)
+            .Lacks((_, rights, body) => (body.SubscribedTopicNames ?? []).Select(name => new Need(Describe, Topic, name)).Cast<Need?>().FirstOrDefault(need => !need!.Value.IsMet(rights))),
+        OnGroup<OffsetCommitRequest>(ApiKey.OffsetCommit, Read, body => body.GroupId).Each(body => body.Topics, (node, _, topic) => On(Read, node, topic.Name, topic.TopicId)),
+        new RequestRule<OffsetFetchRequest>(ApiKey.OffsetFetch)
+            .Whole(body => body.Groups.Count == 0 ? new Need(Describe, Group, body.GroupId) : null)
+            .Each(body => body.Topics, (_, _, topic) => On(Describe, topic.Name))
+            .Each(body => body.Groups, (_, _, group) => new Need(Describe, Group, group.GroupId))
+            .Shows((OffsetFetchResponse answer) => answer.Topics, topic => On(Describe, topic.Name))
+            .Hides<OffsetFetchResponse>(HidePositions),
+        OnGroup<OffsetDeleteRequest>(ApiKey.OffsetDelete, Delete, body => body.GroupId).Each(body => body.Topics, (_, _, topic) => On(Read, topic.Name)),
+        new RequestRule<DescribeGroupsRequest>(ApiKey.DescribeGroups).Each(body => body.Groups, (_, _, group) => new Need(Describe, Group, group)),
+        new RequestRule<ConsumerGroupDescribeRequest>(ApiKey.ConsumerGroupDescribe)
+            .Each(body => body.GroupIds, (_, _, group) => new Need(Describe, Group, group))
+            .Hides<ConsumerGroupDescribeResponse>(HideMembers),
+        new RequestRule<ListGroupsRequest>(ApiKey.ListGroups).Shows((ListGroupsResponse answer) => answer.Groups, group => new Need(Describe, Group, group.GroupId, OrOnCluster: true)),
+        new RequestRule<DeleteGroupsRequest>(ApiKey.DeleteGroups).Each(body => body.GroupsNames, (_, _, group) => new Need(Delete, Group, group)),
+
+        // Share groups. Where a request need not name its topics, its handler authorizes them.
+        OnGroup<ShareGroupHeartbeatRequest>(ApiKey.ShareGroupHeartbeat, Read, body => body.GroupId)
+            .Lacks((_, rights, body) => On(Describe, body.SubscribedTopicNames?.Find(name => !rights.Allows(Describe, Topic, name)))),
+        OnGroup<ShareFetchRequest>(ApiKey.ShareFetch, Read, body => body.GroupId ?? ""),
+        OnGroup<ShareAcknowledgeRequest>(ApiKey.ShareAcknowledge, Read, body => body.GroupId ?? ""),
+        new RequestRule<ShareGroupDescribeRequest>(ApiKey.ShareGroupDescribe)
+            .Each(body => body.GroupIds, (_, _, group) => new Need(Describe, Group, group)),
+        new RequestRule<DescribeShareGroupOffsetsRequest>(ApiKey.DescribeShareGroupOffsets)
+            .Each(body => body.Groups, (_, _, group) => new Need(Describe, Group, group.GroupId)),
+        OnGroup<AlterShareGroupOffsetsRequest>(ApiKey.AlterShareGroupOffsets, Read, body => body.GroupId)
+            .Each(body => body.Topics, (_, _, topic) => On(Read, topic.TopicName)),
+        OnGroup<DeleteShareGroupOffsetsRequest>(ApiKey.DeleteShareGroupOffsets, Delete, body => body.GroupId)
+            .Each(body => body.Topics, (_, _, topic) => On(Read, topic.TopicName)),
+
+        // Transactions. Write permission on any topic implies idempotent writes.
+        new RequestRule<InitProducerIdRequest>(ApiKey.InitProducerId)
+            .Whole(body => body.TransactionalId is { } id ? new Need(Write, TransactionalId, id) : null)
+            .Lacks((_, rights, body) => body.TransactionalId is null && Need.OnCluster(IdempotentWrite) is var need && !need.IsMet(rights) && !rights.AllowsSome(Write, Topic) ? need : null),
+        OnTransaction<AddPartitionsToTxnRequest>(ApiKey.AddPartitionsToTxn, body => body.V3AndBelowTransactionalId).Each(body => body.V3AndBelowTopics, (_, _, topic) => On(Write, topic.Name)),
+        OnTransaction<AddOffsetsToTxnRequest>(ApiKey.AddOffsetsToTxn, body => body.TransactionalId).Whole(body => new Need(Read, Group, body.GroupId)),
+        OnTransaction<EndTxnRequest>(ApiKey.EndTxn, body => body.TransactionalId),
+        OnTransaction<TxnOffsetCommitRequest>(ApiKey.TxnOffsetCommit, body => body.TransactionalId).Whole(body => new Need(Read, Group, body.GroupId))
+            .Each(body => body.Topics, (_, _, topic) => On(Read, topic.Name)),
+        new RequestRule<DescribeTransactionsRequest>(ApiKey.DescribeTransactions)
+            .Each(body => body.TransactionalIds, (_, _, id) => new Need(Describe, TransactionalId, id))
+            .Hides<DescribeTransactionsResponse>((_, rights, _, answer) => answer.TransactionStates.ForEach(each => each.Topics.RemoveAll(topic => !rights.Allows(Describe, Topic, topic.Topic)))),
+        new RequestRule<ListTransactionsRequest>(ApiKey.ListTransactions)
+            .Shows((ListTransactionsResponse answer) => answer.TransactionStates, each => new Need(Describe, TransactionalId, each.TransactionalId)),
+
+        // The cluster.
+        OnCluster<WriteTxnMarkersRequest>(ApiKey.WriteTxnMarkers, ClusterAction),
+        OnCluster<DescribeLogDirsRequest>(ApiKey.DescribeLogDirs, Describe),
+        OnCluster<ElectLeadersRequest>(ApiKey.ElectLeaders, Alter),
+        OnCluster<AlterPartitionReassignmentsRequest>(ApiKey.AlterPartitionReassignments, Alter),
+        OnCluster<ListPartitionReassignmentsRequest>(ApiKey.ListPartitionReassignments, Describe),
+        OnCluster<DescribeQuorumRequest>(ApiKey.DescribeQuorum, Describe),
+        OnCluster<UpdateFeaturesRequest>(ApiKey.UpdateFeatures, Alter),
+        OnCluster<UnregisterBrokerRequest>(ApiKey.UnregisterBroker, Alter),
+        OnCluster<ListClientMetricsResourcesRequest>(ApiKey.ListClientMetricsResources, DescribeConfigs),
+        OnCluster<DescribeClientQuotasRequest>(ApiKey.DescribeClientQuotas, DescribeConfigs),
+        OnCluster<AlterClientQuotasRequest>(ApiKey.AlterClientQuotas, AlterConfigs),
+        OnCluster<DescribeUserScramCredentialsRequest>(ApiKey.DescribeUserScramCredentials, Describe)
+            .Whole(body => body.IncludeVerifiers ? Need.OnCluster(Alter) : null),
+        OnCluster<AlterUserScramCredentialsRequest>(ApiKey.AlterUserScramCredentials, Alter),
+        OnCluster<DescribeAclsRequest>(ApiKey.DescribeAcls, Describe),
+        OnCluster<CreateAclsRequest>(ApiKey.CreateAcls, Alter),
+        OnCluster<DeleteAclsRequest>(ApiKey.DeleteAcls, Alter),
+    ];
+
+    private static readonly FrozenDictionary<ApiKey, RequestRule> ByKey = All.ToFrozenDictionary(rule => rule.Key);
+
+    /// <exception cref="KeyNotFoundException">The API has no rule, so it is never served.</exception>
+    public static RequestRule Of(ApiKey key) => ByKey[key];
+
+    /// <summary>Denies the offsets of unauthorized topics that the client named, and omits the other unauthorized topics.</summary>
+    private static void HidePositions(NodeServices node, ClientRights rights, OffsetFetchRequest body, OffsetFetchResponse answer)
+    {
+        var named = body.Groups.SelectMany(group => group.Topics ?? [], (group, topic) => (group.GroupId, topic.Name)).ToHashSet();    // a group may be there twice
+        foreach (var group in answer.Groups)
+        {
+            group.Topics.RemoveAll(topic => IsHidden(topic) && !named.Contains((group.GroupId, topic.Name)));
+            foreach (var topic in group.Topics.Where(IsHidden))
+            {
+                topic.Partitions.ForEach(partition => (partition.ErrorCode, partition.CommittedOffset, partition.Metadata) = ((short)ErrorCode.TopicAuthorizationFailed, -1, ""));
+            }
+        }
+
+        bool IsHidden(OffsetFetchResponse.OffsetFetchResponseTopics topic) => On(Describe, node, topic.Name, topic.TopicId) is { } need && !need.IsMet(rights);
+    }
+
+    /// <summary>As in Kafka, denies a whole group if its members read topics that the client may not describe.</summary>
+    private static void HideMembers(NodeServices node, ClientRights rights, ConsumerGroupDescribeRequest body, ConsumerGroupDescribeResponse answer)
+    {
+        foreach (var group in answer.Groups.Where(group => group.Members.Exists(member => TopicsOf(member).Any(name => !rights.Allows(Describe, Topic, name)))))
+        {
+            (group.ErrorCode, group.ErrorMessage) = ((short)ErrorCode.TopicAuthorizationFailed, "its members read topics that you may not describe");
+            group.Members.Clear();
+        }
+
+        // A deleted topic has no name.
+        static IEnumerable<string> TopicsOf(ConsumerGroupDescribeResponse.Member member) => member.Assignment.TopicPartitions.Concat(member.TargetAssignment.TopicPartitions)
+            .Select(topic => topic.TopicName).Where(name => name.Length > 0).Concat(member.SubscribedTopicNames);
+    }
+
+    private static RequestRule<T> Free<T>(ApiKey key)
+        where T : class, IRequest => new(key);
+
+    private static RequestRule<T> OnCluster<T>(ApiKey key, AccessOperation operation)
+        where T : class, IRequest => new RequestRule<T>(key).Whole(_ => Need.OnCluster(operation));
+
+    private static RequestRule<T> OnGroup<T>(ApiKey key, AccessOperation operation, Func<T, string> group)
+        where T : class, IRequest => new RequestRule<T>(key).Whole(body => new Need(operation, Group, group(body)));
+
+    private static RequestRule<T> OnTransaction<T>(ApiKey key, Func<T, string> id)
+        where T : class, IRequest => new RequestRule<T>(key).Whole(body => new Need(Write, TransactionalId, id(body)));
+
+    private static Need? On(AccessOperation operation, string? topic) => topic is null ? null : new Need(operation, Topic, topic);
+
+    private static Need? On(AccessOperation operation, NodeServices node, string? topic, Guid id) => On(operation, NameOf(node, topic, id)) is { } need ? need with { TopicId = id } : null;
+
+    private static Need OnConfig(AccessOperation operation, sbyte type, string name) => type switch
+    {
+        TopicConfig => new Need(operation, Topic, name),
+        GroupConfig => new Need(operation, Group, name),
+        _ => Need.OnCluster(operation),
+    };
+
+    private static Need OfCoordinator(FindCoordinatorRequest body, string key) => new(Describe, body.KeyType == TransactionCoordinator ? TransactionalId : Group, key);
+
+    /// <summary>Resolves a topic ID if one is given. Returns null for an unknown ID, which the handler reports.</summary>
+    private static string? NameOf(NodeServices node, string? name, Guid id) => id == Guid.Empty ? name : node.Metadata.Current.Topic(id)?.Name;
+}

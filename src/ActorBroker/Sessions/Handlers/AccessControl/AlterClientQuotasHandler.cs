@@ -1,0 +1,63 @@
+using System.Collections.Immutable;
+using ActorBroker.Cluster;
+using ActorBroker.Controller;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+
+namespace ActorBroker.Sessions.Handlers.AccessControl;
+
+/// <summary>Changes client quotas (KIP-546). The controller applies each entity separately.</summary>
+internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuotasRequest>(ApiKey.AlterClientQuotas)
+{
+    protected override void Handle(PendingRequest request, AlterClientQuotasRequest body) => new Call(request).Start(body);
+
+    private sealed class Call(PendingRequest request) : ControllerCall(request)
+    {
+        private readonly AlterClientQuotasResponse _response = new();
+
+        protected override IResponse Response => _response;
+
+        public void Start(AlterClientQuotasRequest body)
+        {
+            foreach (var entry in body.Entries)
+            {
+                var part = _response.Entries.Count;
+                _response.Entries.Add(new AlterClientQuotasResponse.EntryData
+                {
+                    ErrorMessage = null,
+                    Entity = [.. entry.Entity.Select(entity => new AlterClientQuotasResponse.EntityData { EntityType = entity.EntityType, EntityName = entity.EntityName })],
+                });
+                if (FindProblem(entry) is { } problem)
+                {
+                    Request.TellRefusal(problem);
+                    Refuse(part, ErrorCode.InvalidRequest, problem);
+                    continue;
+                }
+
+                var changes = entry.Ops.ToImmutableDictionary(change => change.Key, change => change.Remove ? (double?)null : change.Value);
+                Ask(part, Request.Node.Metadata.Controller, new ChangeQuota(
+                    Request.Part(part), EntityOf(entry)!, changes, body.ValidateOnly));
+            }
+
+            AnswerWhenAllReplied();
+        }
+
+        protected override void Refuse(int part, ErrorCode error, string message) =>
+            (_response.Entries[part].ErrorCode, _response.Entries[part].ErrorMessage) = ((short)error, message);
+
+        private static QuotaEntity? EntityOf(AlterClientQuotasRequest.EntryData entry) =>
+            entry.Entity.OrderBy(part => part.EntityType, StringComparer.Ordinal).ToArray() switch
+            {
+                [{ EntityType: not QuotaEntity.UserAndClientId } only] => new QuotaEntity(only.EntityType, only.EntityName),
+                [{ EntityType: QuotaEntity.ClientId } client, { EntityType: QuotaEntity.User } user] =>
+                    QuotaEntity.Pair(user.EntityName, client.EntityName),
+                _ => null,
+            };
+
+        private static string? FindProblem(AlterClientQuotasRequest.EntryData entry) =>
+            entry.Entity.Select(entity => new QuotaEntity(entity.EntityType, entity.EntityName).FindProblem()).FirstOrDefault(problem => problem is not null)
+            ?? (EntityOf(entry) is null ? "a quota is for a user, a client-id, both together, or an ip"
+            : entry.Ops.GroupBy(change => change.Key).FirstOrDefault(key => key.Count() > 1) is { Key: var twice } ? $"{twice} appears in the request more than once"
+            : null);
+    }
+}

@@ -1,0 +1,69 @@
+using ActorBroker.Controller;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+using ActorBroker.Security.Access;
+
+namespace ActorBroker.Sessions.Handlers.AccessControl;
+
+/// <summary>Adds ACLs. The valid ones are stored together, also while authorization is off, so that a cluster can be secured live.</summary>
+internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(ApiKey.CreateAcls)
+{
+    public static AccessRule RuleOf(CreateAclsRequest.AclCreation wanted) => new(
+        (ResourceKind)wanted.ResourceType, wanted.ResourceName, wanted.ResourcePatternType == AclFilter.Prefixed, wanted.Principal, wanted.Host, (AccessOperation)wanted.Operation,
+        wanted.PermissionType == AclFilter.Allowed);
+
+    protected override void Handle(PendingRequest request, CreateAclsRequest body) => new Call(request).Start(body);
+
+    private sealed class Call(PendingRequest request) : ControllerCall(request)
+    {
+        private readonly CreateAclsResponse _response = new();
+
+        protected override IResponse Response => _response;
+
+        public void Start(CreateAclsRequest body)
+        {
+            List<AccessRule> rules = [];
+            foreach (var wanted in body.Creations)
+            {
+                var rule = RuleOf(wanted);
+                var problem = wanted.ResourcePatternType is not (AclFilter.Literal or AclFilter.Prefixed) ? $"an ACL is for a name or for a prefix, and not for pattern type {wanted.ResourcePatternType}"
+                    : wanted.PermissionType is not (AclFilter.Allowed or AclFilter.Forbidden) ? $"an ACL allows or denies; there is no permission type {wanted.PermissionType}"
+                    : AclValidation.WhyInvalid(rule);
+                _response.Results.Add(new() { ErrorCode = (short)(problem is null ? ErrorCode.None : ErrorCode.InvalidRequest), ErrorMessage = problem });
+                if (problem is null)
+                {
+                    rules.Add(rule);
+                    WarnIfIneffective(rule);
+                }
+                else
+                {
+                    Request.TellRefusal(problem);
+                }
+            }
+
+            if (rules.Count > 0)
+            {
+                Ask(0, Request.Node.Metadata.Controller, new ChangeAccess(Request.Part(0), [.. rules], []));
+            }
+
+            AnswerWhenAllReplied();
+        }
+
+        private void WarnIfIneffective(AccessRule rule)
+        {
+            if (Request.Node.Security.Access.WhyIneffective(rule) is { } why)
+            {
+                Request.Node.Security.Warn($"The ACL '{rule}' has no effect: {why}");
+            }
+        }
+
+        protected override void Refuse(int part, ErrorCode error, string message)
+        {
+            foreach (var result in _response.Results.Where(result => result.ErrorCode == 0))
+            {
+                (result.ErrorCode, result.ErrorMessage) = ((short)error, message);
+            }
+        }
+    }
+}

@@ -1,0 +1,89 @@
+using ActorBroker.Controller;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Sessions.Handlers.Admin;
+
+/// <summary>Deletes topics with their data, by name or (from version 6) by id.</summary>
+internal sealed class DeleteTopicsHandler() : RequestHandler<DeleteTopicsRequest>(ApiKey.DeleteTopics)
+{
+    private const short FirstVersionWithTopicIds = 6;
+
+    protected override void Handle(PendingRequest request, DeleteTopicsRequest body) => new Call(request).Start(body);
+
+    private sealed class Call(PendingRequest request) : GatherCall(request)
+    {
+        private readonly DeleteTopicsResponse _response = new();
+
+        protected override IResponse Response => _response;
+
+        public void Start(DeleteTopicsRequest body)
+        {
+            UseTimeout(body.TimeoutMs);
+            if (Request.Header.Version >= FirstVersionWithTopicIds)
+            {
+                foreach (var topic in body.Topics.DistinctBy(topic => (topic.Name, topic.TopicId)))
+                {
+                    Delete(topic.Name, topic.TopicId);
+                }
+            }
+            else
+            {
+                foreach (var name in body.TopicNames.Distinct(StringComparer.Ordinal))
+                {
+                    Delete(name, Guid.Empty);
+                }
+            }
+
+            AnswerWhenAllReplied();
+        }
+
+        protected override void Take(int part, IReply reply)
+        {
+            var answer = _response.Responses[part];
+            if (reply is TopicGone gone)
+            {
+                answer.TopicId = gone.TopicId;
+            }
+            else if (reply is ControllerRefused refused)
+            {
+                var isUnknownId = refused.Error == ControllerError.UnknownTopic && answer.TopicId != Guid.Empty;
+                answer.ErrorCode = (short)(isUnknownId ? ErrorCode.UnknownTopicId : refused.Error.ToErrorCode());
+                answer.ErrorMessage = refused.Message;
+            }
+        }
+
+        protected override void TimedOut(int part) => _response.Responses[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
+
+        private void Delete(string? name, Guid topicId)
+        {
+            var answer = new DeleteTopicsResponse.DeletableTopicResult { Name = name, TopicId = topicId };
+            _response.Responses.Add(answer);
+            if (name is null || topicId != Guid.Empty)
+            {
+                if (Request.Node.Metadata.Current.Topic(topicId) is not { } topic)
+                {
+                    answer.ErrorCode = (short)ErrorCode.UnknownTopicId;
+                    return;
+                }
+
+                name = answer.Name = topic.Name;
+            }
+
+            if (TopicNames.IsInternal(name))
+            {
+                answer.ErrorCode = (short)ErrorCode.InvalidTopicException;
+                answer.ErrorMessage = $"{name} is an internal topic";
+                Request.TellRefusal(answer.ErrorMessage);
+                return;
+            }
+
+            var part = _response.Responses.Count - 1;
+            Ask(part, Request.Node.Metadata.Controller, new DeleteTopic(Request.Part(part), name)
+            {
+                TopicId = topicId == Guid.Empty ? null : topicId,
+            });
+        }
+    }
+}

@@ -1,0 +1,101 @@
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using FolderAnswer = ActorBroker.Kafka.Messages.DescribeLogDirsResponse.DescribeLogDirsResult;
+using TopicAnswer = ActorBroker.Kafka.Messages.DescribeLogDirsResponse.DescribeLogDirsTopic;
+
+namespace ActorBroker.Sessions.Handlers.Admin;
+
+/// <summary>Reports the size of each local replica and the free disk space (KIP-113, KIP-827). A failed partition is listed as a separate log directory with an error.</summary>
+internal sealed class DescribeLogDirsHandler() : RequestHandler<DescribeLogDirsRequest>(ApiKey.DescribeLogDirs)
+{
+    protected override void Handle(PendingRequest request, DescribeLogDirsRequest body) => new Call(request).Start(body);
+
+    private sealed class Call(PendingRequest request) : GatherCall(request)
+    {
+        /// <summary>The part that is the disk; partitions are numbered from 1.</summary>
+        private const int Disk = 0;
+
+        private readonly DescribeLogDirsResponse _response = new();
+        private readonly FolderAnswer _folder = new() { LogDir = request.Node.Storage.DataFolder };
+        private readonly SortedDictionary<string, TopicAnswer> _topics = new(StringComparer.Ordinal);
+        private readonly List<TopicPartition> _asked = [];
+
+        protected override IResponse Response => _response;
+
+        public void Start(DescribeLogDirsRequest body)
+        {
+            _response.Results.Add(_folder);
+            Ask(Disk, Request.Node.Host, new MeasureDisk(Request.Part(Disk)));
+            var routes = Request.Node.Partitions.Routes;
+            if (body.Topics is null)
+            {
+                foreach (var (name, route) in routes)
+                {
+                    Measure(name, route);
+                }
+            }
+            else
+            {
+                foreach (var name in body.Topics.SelectMany(topic => topic.Partitions.Select(number => new TopicPartition(topic.Topic, number))).Distinct())
+                {
+                    if (routes.TryGetValue(name, out var route))
+                    {
+                        Measure(name, route);
+                    }
+                }
+            }
+
+            AnswerWhenAllReplied();
+        }
+
+        protected override void Take(int part, IReply reply)
+        {
+            if (reply is DiskMeasured disk)
+            {
+                (_folder.TotalBytes, _folder.UsableBytes) = (disk.Total, disk.Usable);
+                _folder.ErrorCode = (short)(disk.HasFailed ? ErrorCode.KafkaStorageError : ErrorCode.None);
+            }
+            else if (reply is LogMeasured log)
+            {
+                var (topic, number) = _asked[part - 1];
+                if (!_topics.TryGetValue(topic, out var answer))
+                {
+                    _topics.Add(topic, answer = new TopicAnswer { Name = topic });
+                }
+
+                // A replica never ends before its own high watermark, so its lag is 0. With one log directory there are no future replicas.
+                answer.Partitions.Add(new() { PartitionIndex = number, PartitionSize = log.Bytes, OffsetLag = 0, IsFutureKey = false });
+            }
+        }
+
+        /// <summary>Parts that time out are omitted.</summary>
+        protected override void TimedOut(int part)
+        {
+        }
+
+        protected override void Finish()
+        {
+            foreach (var topic in _topics.Values)
+            {
+                topic.Partitions.Sort((one, other) => one.PartitionIndex.CompareTo(other.PartitionIndex));
+                _folder.Topics.Add(topic);
+            }
+
+            base.Finish();
+        }
+
+        private void Measure(TopicPartition name, PartitionRoute route)
+        {
+            if (route.Fenced is not null)
+            {
+                _response.Results.Add(new FolderAnswer { LogDir = Request.Node.Storage.FolderOf(name), ErrorCode = (short)ErrorCode.KafkaStorageError });
+                return;
+            }
+
+            _asked.Add(name);
+            Ask(_asked.Count, route.Actor, new MeasureLog(Request.Part(_asked.Count)));
+        }
+    }
+}

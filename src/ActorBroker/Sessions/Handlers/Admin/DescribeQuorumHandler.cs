@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+using ActorBroker.Controller;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using PartitionAnswer = ActorBroker.Kafka.Messages.DescribeQuorumResponse.QuorumPartitionResponse;
+
+namespace ActorBroker.Sessions.Handlers.Admin;
+
+/// <summary>Describes the metadata quorum and each replica's progress (KIP-595). Other partitions are reported as unknown.</summary>
+internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumRequest>(ApiKey.DescribeQuorum)
+{
+    protected override void Handle(PendingRequest request, DescribeQuorumRequest body) => new Call(request).Start(body);
+
+    private sealed class Call(PendingRequest request) : GatherCall(request)
+    {
+        private readonly DescribeQuorumResponse _response = new();
+        private readonly List<PartitionAnswer> _asked = [];
+        private DateTimeOffset _now;
+
+        protected override IResponse Response => _response;
+
+        public void Start(DescribeQuorumRequest body)
+        {
+            foreach (var topic in body.Topics)
+            {
+                var answers = new DescribeQuorumResponse.QuorumTopicResponse { TopicName = topic.TopicName };
+                _response.Topics.Add(answers);
+                foreach (var partition in topic.Partitions)
+                {
+                    var answer = new PartitionAnswer { PartitionIndex = partition.PartitionIndex, LeaderId = -1, LeaderEpoch = -1, HighWatermark = -1 };
+                    answers.Partitions.Add(answer);
+                    if (topic.TopicName == OwnNames.ClusterMetadata && partition.PartitionIndex == 0)
+                    {
+                        _asked.Add(answer);
+                    }
+                    else
+                    {
+                        answer.ErrorCode = (short)ErrorCode.UnknownTopicOrPartition;
+                    }
+                }
+            }
+
+            if (_asked.Count > 0)
+            {
+                Ask(0, Request.Node.Metadata.Controller, new DescribeQuorum(Request.Part(0)));
+            }
+
+            AnswerWhenAllReplied();
+        }
+
+        protected override void Take(int part, IReply reply)
+        {
+            if (reply is QuorumDescribed quorum)
+            {
+                _now = Request.Node.Clock.GetUtcNow();
+                _asked.ForEach(answer => Describe(quorum, answer));
+                var nodes = Request.Node.Metadata.Current.Nodes;
+                foreach (var node in quorum.Voters.Select(voter => voter.Node).Distinct().Where(nodes.ContainsKey).Select(id => nodes[id]))
+                {
+                    // Nodes replicate the metadata through their Kafka listeners: there is no controller listener.
+                    _response.Nodes.Add(new()
+                    {
+                        NodeId = node.Id.Value,
+                        Listeners = [new() { Name = "BROKER", Host = node.Host, Port = (ushort)node.Port }],
+                    });
+                }
+            }
+            else if (reply is ControllerRefused refused)
+            {
+                Refuse(refused.Error.ToErrorCode(), refused.Message);
+            }
+        }
+
+        protected override void TimedOut(int part) => Refuse(ErrorCode.RequestTimedOut, ControllerCall.NoAnswer);
+
+        private void Describe(QuorumDescribed quorum, PartitionAnswer answer)
+        {
+            answer.LeaderId = quorum.Leader.Value;
+            answer.LeaderEpoch = quorum.Epoch;
+            answer.HighWatermark = quorum.HighWatermark;
+            answer.CurrentVoters = Replicas(quorum.Voters);
+            answer.Observers = Replicas(quorum.Observers);
+        }
+
+        private List<DescribeQuorumResponse.QuorumReplicaState> Replicas(ImmutableArray<QuorumReplica> replicas) =>
+        [
+            .. replicas.Select(replica => new DescribeQuorumResponse.QuorumReplicaState
+            {
+                ReplicaId = replica.Node.Value,
+                ReplicaDirectoryId = Request.Node.Metadata.Current.Nodes.GetValueOrDefault(replica.Node)?.FolderId ?? Guid.Empty,
+                LogEndOffset = replica.LogEnd,
+                LastFetchTimestamp = (_now - replica.SinceResponse)?.ToUnixTimeMilliseconds() ?? -1,
+                LastCaughtUpTimestamp = (_now - replica.SinceCaughtUp)?.ToUnixTimeMilliseconds() ?? -1,
+            }),
+        ];
+
+        private void Refuse(ErrorCode error, string message) =>
+            _asked.ForEach(answer => (answer.ErrorCode, answer.ErrorMessage) = ((short)error, message));
+    }
+}

@@ -1,0 +1,156 @@
+using ActorBroker.Cluster;
+using ActorBroker.Controller;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+using PartitionAnswer = ActorBroker.Kafka.Messages.ElectLeadersResponse.PartitionResultData;
+
+namespace ActorBroker.Sessions.Handlers.Admin;
+
+/// <summary>Runs preferred leader elections (KIP-183), and unclean elections among the remaining replicas when the majority is lost (KIP-460). Raft handles all other elections.</summary>
+internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest>(ApiKey.ElectLeaders)
+{
+    private const sbyte Preferred = 0;
+    private const sbyte Unclean = 1;
+
+    protected override void Handle(PendingRequest request, ElectLeadersRequest body) => new Call(request).Start(body);
+
+    /// <summary>The result for a partition that gets no election, or null if it needs one.</summary>
+    private static PartitionAnswer? Answer(ClusterImage image, TopicPartition name, bool isPreferred)
+    {
+        var (error, message) = image.Partition(name) is not { } partition ? (ErrorCode.UnknownTopicOrPartition, "there is no such partition")
+            : isPreferred ? Preference(image, partition)
+            : image.LeaderOf(partition) is var leader && leader != NodeId.None && partition.HasMajority(image.IsOnline)
+                ? (ErrorCode.ElectionNotNeeded, $"node {leader} leads it")
+            : (ErrorCode.None, "");
+        return error == ErrorCode.None ? null : new PartitionAnswer { PartitionId = name.Partition, ErrorCode = (short)error, ErrorMessage = message };
+    }
+
+    private static (ErrorCode Error, string Message) Preference(ClusterImage image, PartitionImage partition)
+    {
+        var preferred = image.PreferredLeaderOf(partition);
+        return !image.IsOnline(preferred) ? (ErrorCode.PreferredLeaderNotAvailable, $"its preferred leader is node {preferred}, which is offline")
+            : partition.Leader == preferred ? (ErrorCode.ElectionNotNeeded, "its preferred leader is already the leader")
+            : !image.IsInSync(partition, preferred) ? (ErrorCode.PreferredLeaderNotAvailable, $"its preferred leader, node {preferred}, lags behind")
+            : (ErrorCode.None, "");
+    }
+
+    private sealed class Call(PendingRequest request) : GatherCall(request)
+    {
+        private const int AwaitLeader = 1;
+        private readonly ElectLeadersResponse _response = new();
+
+        /// <summary>One for each partition of the command, in its order.</summary>
+        private readonly List<PartitionAnswer> _asked = [];
+        private ElectLeadersRequest? _postponed;
+
+        protected override IResponse Response => _response;
+
+        public void Start(ElectLeadersRequest body)
+        {
+            if (body.ElectionType is not (Preferred or Unclean))
+            {
+                _response.ErrorCode = (short)ErrorCode.InvalidRequest;
+                Request.TellRefusal($"there is no election of type {body.ElectionType}");
+                Request.Reply(_response);
+                return;
+            }
+
+            UseTimeout(body.TimeoutMs);
+            if (Request.Node.Metadata.Leader == NodeId.None)
+            {
+                // Without a metadata leader the image may be stale. This query is answered when the image is current again.
+                _postponed = body;
+                Ask(AwaitLeader, Request.Node.Metadata.Controller, new DescribeQuorum(Request.Part(AwaitLeader)));
+            }
+            else
+            {
+                Elect(body);
+            }
+
+            AnswerWhenAllReplied();
+        }
+
+        private void Elect(ElectLeadersRequest body)
+        {
+            var isPreferred = body.ElectionType == Preferred;
+            var elected = Sort(Request.Node.Metadata.Current, body.TopicPartitions, isPreferred);
+            if (elected.Count > 0)
+            {
+                Ask(0, Request.Node.Metadata.Controller, isPreferred ? new ElectPreferred(Request.Part(0), [.. elected]) : new ElectRemaining(Request.Part(0), [.. elected]));
+            }
+        }
+
+        protected override void Take(int part, IReply reply)
+        {
+            if (reply is QuorumDescribed)
+            {
+                Elect(_postponed!);
+            }
+            else if (reply is MovesPlanned { Refusals: var refusals })
+            {
+                Check.That(refusals.Length == _asked.Count);
+                for (var i = 0; i < _asked.Count; i++)
+                {
+                    (_asked[i].ErrorCode, _asked[i].ErrorMessage) = refusals[i] is { } refusal ? ((short)refusal.Error.ToErrorCode(), refusal.Message) : ((short)0, null);
+                }
+            }
+            else if (reply is ControllerRefused refused)
+            {
+                RefuseAll(refused.Error.ToErrorCode(), refused.Message);
+            }
+        }
+
+        protected override void TimedOut(int part) => RefuseAll(ErrorCode.RequestTimedOut, "timed out waiting for the result of the election");
+
+        /// <summary>Fills in the results of partitions that get no election.</summary>
+        /// <returns>The partitions that need one.</returns>
+        private List<TopicPartition> Sort(ClusterImage image, List<ElectLeadersRequest.TopicPartitionsData>? chosen, bool isPreferred)
+        {
+            List<TopicPartition> elected = [];
+            var names = chosen?.Select(topic => (topic.Topic, Partitions: topic.Partitions.Distinct()))
+                ?? image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal).Select(topic => (topic.Name, topic.Partitions.Select(partition => partition.Number)));
+            foreach (var (topic, partitions) in names)
+            {
+                List<PartitionAnswer> results = [];
+                foreach (var number in partitions)
+                {
+                    var name = new TopicPartition(topic, number);
+                    var answer = Answer(image, name, isPreferred);
+                    if (answer is null)
+                    {
+                        answer = new PartitionAnswer { PartitionId = number };
+                        _asked.Add(answer);
+                        elected.Add(name);
+                    }
+                    else if (chosen is null && answer.ErrorCode == (short)ErrorCode.ElectionNotNeeded)
+                    {
+                        continue;    // Kafka omits these when the request names no partitions
+                    }
+
+                    results.Add(answer);
+                }
+
+                if (results.Count > 0)
+                {
+                    _response.ReplicaElectionResults.Add(new() { Topic = topic, PartitionResult = results });
+                }
+            }
+
+            return elected;
+        }
+
+        private void RefuseAll(ErrorCode error, string message)
+        {
+            if (_asked.Count == 0)
+            {
+                _response.ErrorCode = (short)error;
+            }
+
+            foreach (var answer in _asked)
+            {
+                (answer.ErrorCode, answer.ErrorMessage) = ((short)error, message);
+            }
+        }
+    }
+}

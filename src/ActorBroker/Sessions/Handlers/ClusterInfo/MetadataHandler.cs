@@ -1,0 +1,149 @@
+using System.Collections.Immutable;
+using ActorBroker.Cluster;
+using ActorBroker.Controller;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+using ActorBroker.Sessions.Handlers.Records;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Sessions.Handlers.ClusterInfo;
+
+/// <summary>Describes topics and their partition leaders, and auto-creates requested topics where allowed.</summary>
+internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey.Metadata)
+{
+    private const short FirstVersionWithAutoCreateFlag = 4;
+
+    /// <summary>A short wait for the controller's reply. After a timeout the client retries.</summary>
+    private static readonly TimeSpan CreateTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Adds the brokers, cluster ID and controller ID.</summary>
+    public static void DescribeCluster(MetadataResponse response, NodeServices node, ClusterImage image)
+    {
+        foreach (var online in image.OnlineNodes)
+        {
+            response.Brokers.Add(new MetadataResponse.MetadataResponseBroker { NodeId = online.Id.Value, Host = online.Host, Port = online.Port, Rack = online.Rack });
+        }
+
+        response.ClusterId = image.ClusterIdText;
+        response.ControllerId = node.Metadata.ControllerId(image);
+    }
+
+    protected override void Handle(PendingRequest request, MetadataRequest body) => new Call(request).Start(body);
+
+    private sealed class Call(PendingRequest request) : GatherCall(request)
+    {
+        private readonly MetadataResponse _response = new();
+        private bool _tellsOperations;
+        private bool _mayCreate;
+
+        protected override IResponse Response => _response;
+
+        public void Start(MetadataRequest body)
+        {
+            var image = Request.Node.Metadata.Current;
+            DescribeCluster(_response, Request.Node, image);
+            _tellsOperations = body.IncludeTopicAuthorizedOperations;
+            if (body.IncludeClusterAuthorizedOperations)
+            {
+                _response.ClusterAuthorizedOperations = Request.Login.Rights.OperationsOn(ResourceKind.Cluster, AccessRule.ClusterName);
+            }
+
+            var replicas = new ReplicaLists(image);
+            var version = Request.Header.Version;
+            // Version 0 has no null: an empty list means all topics. From version 1 on it means none.
+            if (body.Topics is not { } wanted || (version == 0 && wanted.Count == 0))
+            {
+                foreach (var topic in image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal))
+                {
+                    _response.Topics.Add(Describe(image, topic, replicas));
+                }
+
+                Request.Reply(_response);
+                return;
+            }
+
+            // Versions 0 to 3 cannot opt out of auto-creation.
+            _mayCreate = Request.Node.AutoCreate && (version < FirstVersionWithAutoCreateFlag || body.AllowAutoTopicCreation);
+            foreach (var topic in wanted)
+            {
+                AddTopic(image, topic, replicas);
+            }
+
+            AnswerWhenAllReplied(CreateTimeout);
+        }
+
+        /// <summary>As in Kafka, a topic that did not exist at the time of the request is unknown even if it has now been created: frameworks test for existence this way. An existing topic that this node has not seen yet gets LEADER_NOT_AVAILABLE, because librdkafka would fail its queued records.</summary>
+        protected override void Take(int part, IReply reply)
+        {
+            if (reply is ControllerRefused { Error: ControllerError.TopicExists or ControllerError.NotAvailable or ControllerError.StorageFailed })
+            {
+                _response.Topics[part].ErrorCode = (short)ErrorCode.LeaderNotAvailable;
+            }
+            else if (_mayCreate && reply is ControllerRefused refused)
+            {
+                _response.Topics[part].ErrorCode = (short)refused.Error.ToErrorCode();
+            }
+        }
+
+        protected override void TimedOut(int part) => _response.Topics[part].ErrorCode = (short)ErrorCode.LeaderNotAvailable;
+
+        private void AddTopic(ClusterImage image, MetadataRequest.MetadataRequestTopic wanted, ReplicaLists replicas)
+        {
+            if (wanted.Name is null || wanted.TopicId != Guid.Empty)
+            {
+                _response.Topics.Add(image.Topic(wanted.TopicId) is { } byId
+                    ? Describe(image, byId, replicas)
+                    : new MetadataResponse.MetadataResponseTopic { Name = null, TopicId = wanted.TopicId, ErrorCode = (short)ErrorCode.UnknownTopicId });
+                return;
+            }
+
+            if (image.Topic(wanted.Name) is { } topic)
+            {
+                _response.Topics.Add(Describe(image, topic, replicas));
+                return;
+            }
+
+            var answer = new MetadataResponse.MetadataResponseTopic { Name = wanted.Name, ErrorCode = (short)ErrorCode.UnknownTopicOrPartition };
+            _response.Topics.Add(answer);
+            if (TopicNames.Validate(wanted.Name) is not null)
+            {
+                answer.ErrorCode = (short)ErrorCode.InvalidTopicException;
+            }
+            else if (!TopicNames.IsInternal(wanted.Name))
+            {
+                var part = _response.Topics.Count - 1;
+                Ask(part, Request.Node.Metadata.Controller, new CreateTopic(
+                    Request.Part(part), wanted.Name, -1, -1, [], ImmutableDictionary<string, string>.Empty, ValidateOnly: !_mayCreate, IsInternal: false));
+            }
+        }
+
+        private MetadataResponse.MetadataResponseTopic Describe(ClusterImage image, TopicImage topic, ReplicaLists replicas)
+        {
+            var answer = new MetadataResponse.MetadataResponseTopic { Name = topic.Name, TopicId = topic.Id, IsInternal = topic.IsInternal };
+            if (_tellsOperations)
+            {
+                answer.TopicAuthorizedOperations = Request.Login.Rights.OperationsOn(ResourceKind.Topic, topic.Name);
+            }
+
+            answer.Partitions.Capacity = topic.Partitions.Length;
+            foreach (var partition in topic.Partitions)
+            {
+                var (leader, epoch) = CurrentLeaders.Of(Request.Node, image, topic, partition);
+                var lists = replicas.Of(partition);
+                answer.Partitions.Add(new MetadataResponse.MetadataResponsePartition
+                {
+                    ErrorCode = (short)(leader != NodeId.None ? ErrorCode.None : ErrorCode.LeaderNotAvailable),
+                    PartitionIndex = partition.Number,
+                    LeaderId = leader.Value,
+                    LeaderEpoch = epoch.Value,
+                    ReplicaNodes = lists.All,
+                    IsrNodes = lists.InSync,
+                    OfflineReplicas = lists.Offline,
+                });
+            }
+
+            return answer;
+        }
+    }
+}

@@ -1,0 +1,126 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using ActorBroker.Cluster;
+using ActorBroker.Controller.Commands;
+using ActorBroker.Groups;
+using ActorBroker.Groups.Sharing;
+using ActorBroker.Kafka;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Sessions.Handlers.Configs;
+
+/// <summary>A group's settings in the config requests (KIP-848, KIP-932). The group need not exist.</summary>
+internal static class GroupConfigs
+{
+    public const sbyte Resource = 32;
+    public const string Nameless = "a group resource needs a group id; the defaults for all groups are in broker.groups.consumer";
+    public static readonly ImmutableArray<string> Names =
+        [GroupConfigured.AssignmentInterval, GroupConfigured.HeartbeatInterval, GroupConfigured.SessionTimeout];
+
+    public static readonly ImmutableArray<string> AllNames = [.. Names, .. ShareGroupSetting.All.Select(setting => setting.Name)];
+
+    private const int IdLengthMax = 1000;
+
+    public static IEnumerable<NodeSetting> Describe(ClusterImage image, GroupSettings settings, string group)
+    {
+        var own = image.GroupConfigs.GetValueOrDefault(group);
+        yield return Setting(
+            GroupConfigured.AssignmentInterval, own?.AssignmentIntervalMs, TimeSpan.Zero,
+            "The shortest time between two assignments of a group with group.protocol=consumer.");
+        yield return Setting(
+            GroupConfigured.HeartbeatInterval, own?.HeartbeatIntervalMs, settings.Consumers.HeartbeatIntervalMax,
+            "The heartbeat interval of members with group.protocol=consumer.");
+        yield return Setting(
+            GroupConfigured.SessionTimeout, own?.SessionTimeoutMs, settings.Consumers.SessionTimeout,
+            "A member with group.protocol=consumer is removed after this time without a heartbeat.");
+        var config = settings.Shares.Of(group, image);
+        foreach (var setting in ShareGroupSetting.All)
+        {
+            var source = own?.Share?.ContainsKey(setting.Name) == true ? ConfigSource.Group : ConfigSource.Default;
+            yield return new NodeSetting(setting.Name, setting.Show(config), source, setting.Type, setting.Documentation, false);
+        }
+    }
+
+    /// <param name="isWhole">Settings that are not named return to their defaults.</param>
+    /// <param name="command">The caller sets its id and whether it only validates.</param>
+    /// <returns>The refusal; null: the command can be sent.</returns>
+    public static (ErrorCode Error, string Message)? Read(
+        NodeServices node, GroupSettings settings, string group, SettingChange[] changes, bool isWhole, out ConfigureGroup command)
+    {
+        var values = (isWhole ? Names : []).ToImmutableDictionary(name => name, _ => (int?)null)
+            .SetItems(changes.Select(change => KeyValuePair.Create(change.Name, ValueOf(change))));
+        var defaults = settings.Consumers;
+        command = new(default, group, values, Milliseconds(defaults.SessionTimeout), Milliseconds(defaults.HeartbeatIntervalMax), false);
+        var share = (isWhole ? ShareGroupSetting.All : []).ToImmutableDictionary(setting => setting.Name, _ => (string?)null)
+            .SetItems(changes.Where(change => ShareGroupSetting.Find(change.Name) is not null).Select(change =>
+                KeyValuePair.Create(change.Name, change.Operation == SettingOperation.Set ? change.Value : null)));
+        command = command with { ShareChanges = share };
+        if (share.Values.Any(value => value is not null) && !node.Metadata.Current.Supports(IShareRpc.Since))
+        {
+            return (ErrorCode.InvalidConfig, Sharing.ShareGroupErrors.NotUpgraded);
+        }
+
+        if (values.GetValueOrDefault(GroupConfigured.AssignmentInterval) is not null
+            && !node.Metadata.Current.Supports(GroupConfigured.AssignmentIntervalSince))
+        {
+            return (ErrorCode.InvalidConfig, $"{GroupConfigured.AssignmentInterval} needs version 1.2.0: upgrade all nodes first");
+        }
+
+        if (group.Length is 0 or > IdLengthMax)
+        {
+            return (ErrorCode.InvalidRequest, group.Length == 0 ? Nameless : $"the group id is longer than {IdLengthMax} characters");
+        }
+
+        if (changes.Select(change => ProblemOf(change, settings)).FirstOrDefault(each => each is not null) is { } problem)
+        {
+            return (ErrorCode.InvalidConfig, problem);
+        }
+
+        // Checked here as well as on the metadata leader, because an older leader could not read the command.
+        var older = node.Metadata.Current.OnlineNodes
+            .FirstOrDefault(other => other.Id != node.Node && (node.Metadata.VersionOf(other.Id) ?? 0) < MetadataState.GroupConfigsSince);
+        return older is null ? null : (ErrorCode.NotController, GroupConfigCommands.NotUpgraded(older.Id));
+    }
+
+    private static string? ProblemOf(SettingChange change, GroupSettings settings)
+    {
+        var session = Milliseconds(settings.Consumers.SessionTimeout);
+        var max = Math.Max(session, Milliseconds(settings.SessionTimeoutMax));
+        var (min, minSetting) = change.Name == GroupConfigured.SessionTimeout
+            ? (Math.Min(session, Milliseconds(settings.SessionTimeoutMin)), "session-timeout-min")
+            : (Milliseconds(settings.Consumers.HeartbeatIntervalMin), "consumer.heartbeat-interval-min");
+        return change.Operation switch
+        {
+            SettingOperation.Delete => null,
+            SettingOperation.Set when ShareGroupSetting.Find(change.Name) is { } share => ProblemOf(share, change.Value!, settings.Shares),
+            _ when !AllNames.Contains(change.Name) => $"{change.Name} is not a group setting; use one of {string.Join(", ", AllNames)}",
+            not SettingOperation.Set => $"{change.Name} is not a list: set it or delete it",
+            _ when change.Name == GroupConfigured.AssignmentInterval => ValueOf(change) is >= 0 and <= ShareGroupSetting.IntervalMsMax
+                ? null
+                : $"{change.Name}={change.Value} must be from 0 to {ShareGroupSetting.IntervalMsMax}",
+            _ when ValueOf(change) is { } value && value >= min && value <= max => null,
+            _ => $"{change.Name}={change.Value} must be from {min} (broker.groups.{minSetting}) "
+                + $"to {max} (broker.groups.session-timeout-max)",
+        };
+    }
+
+    private static string? ProblemOf(ShareGroupSetting setting, string value, ShareSettings settings) =>
+        value.Length > TopicNames.LengthMax || setting.Apply(settings.Defaults, value) is not { } config
+            ? $"{setting.Name}={TopicNames.Shorten(value)} must be {setting.Rule}"
+        : config.DeadLetterTopic.Length > 0 && !value.StartsWith(settings.DeadLetterPrefix, StringComparison.Ordinal)
+            ? $"{setting.Name}={value} must begin with {settings.DeadLetterPrefix} (broker.groups.share.dead-letter-prefix)"
+        : null;
+
+    private static int? ValueOf(SettingChange change) =>
+        change.Operation == SettingOperation.Set && int.TryParse(change.Value, CultureInfo.InvariantCulture, out var value) ? value : null;
+
+    private static NodeSetting Setting(string name, int? own, TimeSpan fallback, string documentation) => new(
+        name,
+        (own ?? Milliseconds(fallback)).ToString(CultureInfo.InvariantCulture),
+        own is null ? ConfigSource.Default : ConfigSource.Group,
+        TopicSettingType.Int,
+        documentation,
+        IsReadOnly: false);
+
+    private static int Milliseconds(TimeSpan time) => (int)time.TotalMilliseconds;
+}

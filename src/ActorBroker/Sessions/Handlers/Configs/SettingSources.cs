@@ -1,0 +1,55 @@
+using System.Collections.Immutable;
+using ActorBroker.Cluster;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Sessions.Handlers.Configs;
+
+/// <summary>A setting's value from one source.</summary>
+/// <param name="Name">The setting's name in that source.</param>
+internal readonly record struct SettingSynonym(ConfigSource Source, string Name, string Value);
+
+/// <summary>A topic's settings from all sources: the topic, the dynamic cluster defaults, the node's configuration and the built-in defaults.</summary>
+/// <param name="given">The topic's overrides.</param>
+/// <param name="shared">The dynamic cluster defaults.</param>
+internal sealed class SettingSources(NodeServices node, ImmutableDictionary<string, string> given, ImmutableDictionary<string, string> shared)
+{
+    private readonly ImmutableDictionary<string, string> _all = shared.SetItems(given);
+    private readonly TopicSettings _inForce = node.TopicDefaults.With(shared.SetItems(given));
+
+    public static SettingSources Of(NodeServices node, TopicImage topic) => topic.IsInternal
+        ? new SettingSources(node, topic.Configs.SetItem("cleanup.policy", TopicNames.CleanupPolicyOf(topic.Name)), ImmutableDictionary<string, string>.Empty)    // an internal topic's policy cannot be overridden
+        : new SettingSources(node, topic.Configs, node.Metadata.Current.TopicDefaults);
+
+    /// <summary>The sources for a topic without overrides.</summary>
+    public static SettingSources OfDefaults(NodeServices node) => new(node, ImmutableDictionary<string, string>.Empty, node.Metadata.Current.TopicDefaults);
+
+    /// <summary>A setting's values from all sources, effective value first.</summary>
+    public IReadOnlyList<SettingSynonym> Of(TopicSetting setting)
+    {
+        var synonyms = Said(setting).ToArray();
+        synonyms[0] = synonyms[0] with { Value = setting.ValueOf(_all, _inForce) };
+        return synonyms;
+    }
+
+    private IEnumerable<SettingSynonym> Said(TopicSetting setting)
+    {
+        if (given.TryGetValue(setting.Name, out var own))
+        {
+            yield return new SettingSynonym(ConfigSource.Topic, setting.Name, own);
+        }
+
+        var name = setting.BrokerName ?? setting.Name;
+        if (shared.TryGetValue(setting.Name, out var common))
+        {
+            yield return new SettingSynonym(ConfigSource.DynamicDefault, name, common);
+        }
+
+        var (started, builtIn) = (setting.Show(node.TopicDefaults), setting.Show(node.BuiltInDefaults));
+        if (started != builtIn)
+        {
+            yield return new SettingSynonym(ConfigSource.StaticNode, name, started);
+        }
+
+        yield return new SettingSynonym(ConfigSource.Default, name, builtIn);
+    }
+}

@@ -1,0 +1,106 @@
+using ActorBroker.Groups;
+using ActorBroker.Groups.Consumers;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+
+namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
+
+/// <summary>A consumer-protocol heartbeat: the member reports its subscription and owned partitions, and receives its assignment (KIP-848).</summary>
+internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerGroupHeartbeatRequest>(ApiKey.ConsumerGroupHeartbeat)
+{
+    private const short FirstVersionWithOwnMemberId = 1;
+
+    /// <summary>librdkafka loses its state if the application unsubscribes during a revocation: it then never rejoins, or sends an
+    /// incomplete join. Within this time it can still discard the response, so a burst of changes does not meet one.</summary>
+    private static readonly TimeSpan RevocationDelay = TimeSpan.FromMilliseconds(100);
+
+    protected override void Handle(PendingRequest request, ConsumerGroupHeartbeatRequest body)
+    {
+        var mayBeLibrdkafka = MayBeLibrdkafka(request.ClientSoftware);
+        if (Mistake(body, request.Header.Version) is { } mistake)
+        {
+            // INVALID_REQUEST is fatal for librdkafka, while an unknown member joins again with all fields.
+            var hasLostState = mayBeLibrdkafka && body is { MemberEpoch: ConsumerHeartbeat.Join, RebalanceTimeoutMs: < 0 };
+            Refuse(request, hasLostState ? ErrorCode.UnknownMemberId : ErrorCode.InvalidRequest, mistake);
+            return;
+        }
+
+        if (body.SubscribedTopicRegex is { Length: > 0 } pattern && Re2Pattern.Read(pattern, out var error) is null)
+        {
+            Refuse(request, ErrorCode.InvalidRegularExpression, error!);
+            return;
+        }
+
+        new GroupCall<ConsumerHeartbeatAnswered>(request, Answer, Refusal) { DelayOf = mayBeLibrdkafka ? DelayOf : null }
+            .Send(new ConsumerHeartbeat(
+                request.Part(0),
+                body.GroupId,
+                body.MemberId,
+                body.MemberEpoch,
+                body.InstanceId,
+                body.RackId,
+                request.Header.ClientId ?? "",
+                request.Client,
+                body.RebalanceTimeoutMs >= 0 ? TimeSpan.FromMilliseconds(body.RebalanceTimeoutMs) : null,
+                body.SubscribedTopicNames is { } names ? [.. names] : null,
+                body.SubscribedTopicRegex,
+                body.ServerAssignor,
+                body.TopicPartitions is { } owned
+                    ? PartitionSet.Of(owned.SelectMany(topic => topic.Partitions.Select(partition => new GroupPartition(topic.TopicId, partition))))
+                    : null)
+            {
+                EndsWithConnection = body.EndsWithConnection,
+                Reader = request.Login.Rights.Bound,
+                MayTimeOutAtInterval = mayBeLibrdkafka,
+            });
+    }
+
+    /// <summary>Well below the interval, which is librdkafka's request timeout.</summary>
+    private static TimeSpan DelayOf(ConsumerHeartbeatAnswered answered) =>
+        !answered.RevokesForSubscription ? TimeSpan.Zero
+        : answered.Interval / 4 < RevocationDelay ? answered.Interval / 4 : RevocationDelay;
+
+    private static ConsumerGroupHeartbeatResponse Refusal(GroupError error) => new() { ErrorCode = (short)error.ToErrorCode() };
+
+    /// <summary>librdkafka always sends a software name, but each of its many bindings sends its own.</summary>
+    private static bool MayBeLibrdkafka(string software) => software is not ("" or "actorbroker" or "apache-kafka-java");
+
+    /// <returns>Why the request is invalid, or null.</returns>
+    private static string? Mistake(ConsumerGroupHeartbeatRequest body, short version) =>
+        body.GroupId.Length == 0 ? "the group id is empty"
+        : body.InstanceId?.Length == 0 ? "the instance id is empty"
+        : body.RackId?.Length == 0 ? "the rack id is empty"
+        : body.MemberId.Length == 0 && (version >= FirstVersionWithOwnMemberId || body.MemberEpoch != ConsumerHeartbeat.Join) ? "the member id is empty"
+        : body.MemberEpoch switch
+        {
+            < ConsumerHeartbeat.LeaveForAWhile => $"there is no member epoch {body.MemberEpoch}",
+            ConsumerHeartbeat.LeaveForAWhile when body.InstanceId is null => "only a member with an instance id can leave for a while (member epoch -2)",
+            ConsumerHeartbeat.Join when body.RebalanceTimeoutMs < 0 => "a joining member must send its rebalance timeout",
+            ConsumerHeartbeat.Join when body.TopicPartitions is not { Count: 0 } => "a joining member must send an empty partition list",
+            ConsumerHeartbeat.Join when body is { SubscribedTopicNames: null, SubscribedTopicRegex: null } =>
+                "a joining member must send topic names or a pattern; either may be empty",
+            _ => null,
+        };
+
+    private static void Refuse(PendingRequest request, ErrorCode code, string message)
+    {
+        request.TellRefusal(message);
+        request.Reply(new ConsumerGroupHeartbeatResponse { ErrorCode = (short)code, ErrorMessage = message });
+    }
+
+    private static ConsumerGroupHeartbeatResponse Answer(ConsumerHeartbeatAnswered answered) => new()
+    {
+        ErrorCode = (short)answered.Error.ToErrorCode(),
+        ErrorMessage = answered.Message,
+        MemberId = answered.MemberId.Length > 0 ? answered.MemberId : null,
+        MemberEpoch = answered.Epoch,
+        HeartbeatIntervalMs = (int)answered.Interval.TotalMilliseconds,
+        Assignment = answered.Assigned is not { } assigned ? null : new()
+        {
+            TopicPartitions =
+            [
+                .. assigned.ByTopic().Select(topic => new ConsumerGroupHeartbeatResponse.TopicPartitionsData { TopicId = topic.TopicId, Partitions = topic.Numbers }),
+            ],
+        },
+    };
+}

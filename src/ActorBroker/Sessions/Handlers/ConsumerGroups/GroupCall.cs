@@ -1,0 +1,76 @@
+using ActorBroker.Groups;
+using ActorBroker.Groups.Consumers;
+using ActorBroker.Kafka.Messages;
+
+namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
+
+/// <summary>A request that is one command to one group's coordinator.</summary>
+/// <param name="answer">Converts the coordinator's reply to the response.</param>
+/// <param name="refusal">Builds the response for a rejected or timed-out command.</param>
+internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IResponse> answer, Func<GroupError, IResponse> refusal) : IReplyTarget
+    where TReply : class, IReply
+{
+    private string _group = "";
+    private IResponse? _delayed;
+
+    /// <summary>How long to hold back the response to a reply; null: never.</summary>
+    public Func<TReply, TimeSpan>? DelayOf { get; init; }
+
+    /// <summary>Sends the command.</summary>
+    /// <param name="wait">How long the coordinator may delay its reply, in addition to the request timeout.</param>
+    public void Send(IGroupCommand command, TimeSpan wait = default)
+    {
+        // Older clients without a group.id store their offsets under the empty id.
+        if (command is { GroupId: "" } and not (CommitOffsets { Transaction: null } or FetchOffsets))
+        {
+            Tell(GroupError.InvalidGroupId);
+            request.Reply(refusal(GroupError.InvalidGroupId));
+            return;
+        }
+
+        _group = command.GroupId;
+        request.Await(this, request.Node.Settings.RequestTimeout + wait);
+        request.Node.Groups.Tell(command, request.Session);
+    }
+
+    public void OnReply(IReply reply)
+    {
+        Tell(reply switch
+        {
+            GroupRefused refused => refused.Error,
+            GroupAnswered answered => answered.Error,
+            JoinedGroup joined => joined.Error,
+            SyncedGroup synced => synced.Error,
+            OffsetsCommitted committed => committed.Outcomes.FirstOrDefault(GroupErrors.IsMistake),
+            ConsumerHeartbeatAnswered heartbeat => heartbeat.Error,
+            _ => GroupError.None,
+        });
+        if (reply is TReply early && DelayOf?.Invoke(early) is { Ticks: > 0 } delay)
+        {
+            _delayed = answer(early);
+            request.Await(this, delay);
+            return;
+        }
+
+        request.Reply(reply switch
+        {
+            TReply expected => answer(expected),
+            GroupRefused refused => refusal(refused.Error),
+            _ => refusal(GroupError.CoordinatorNotAvailable),
+        });
+    }
+
+    public void OnTimeout() => request.Reply(_delayed ?? refusal(GroupError.CoordinatorNotAvailable));
+
+    public void OnAbandoned()
+    {
+    }
+
+    private void Tell(GroupError error)
+    {
+        if (error.IsMistake())
+        {
+            request.TellRefusal(_group.Length > 0 ? $"group {_group}: {error}" : "it names no group");
+        }
+    }
+}

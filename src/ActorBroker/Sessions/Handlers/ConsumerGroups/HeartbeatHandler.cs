@@ -1,0 +1,15 @@
+using ActorBroker.Groups;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+
+namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
+
+/// <summary>A classic-protocol heartbeat. The response tells the member whether to rejoin.</summary>
+internal sealed class HeartbeatHandler() : RequestHandler<HeartbeatRequest>(ApiKey.Heartbeat)
+{
+    protected override void Handle(PendingRequest request, HeartbeatRequest body) =>
+        new GroupCall<GroupAnswered>(request, answered => Answer(answered.Error), Answer)
+            .Send(new GroupHeartbeat(request.Part(0), body.GroupId, body.GenerationId, body.MemberId, body.GroupInstanceId) { ClientHost = request.Client });
+
+    private static HeartbeatResponse Answer(GroupError error) => new() { ErrorCode = (short)error.ToErrorCode() };
+}

@@ -1,0 +1,165 @@
+using System.Collections.Immutable;
+using ActorBroker.Groups;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
+
+/// <summary>Returns committed offsets: of one group up to version 7, and of several from version 8.</summary>
+internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(ApiKey.OffsetFetch)
+{
+    private const short FirstVersionWithTopicIds = 10;
+    private const short FirstVersionWithManyGroups = 8;
+    private const short FirstVersionWithUnstableOffsets = 7;
+
+    protected override void Handle(PendingRequest request, OffsetFetchRequest body)
+    {
+        if (request.Header.Version >= FirstVersionWithManyGroups)
+        {
+            new ManyGroups(request, body).Start();
+            return;
+        }
+
+        ImmutableArray<TopicPartition>? wanted = body.Topics is { } topics
+            ? [.. topics.SelectMany(topic => topic.PartitionIndexes.Select(partition => new TopicPartition(topic.Name, partition)))]
+            : null;
+        new GroupCall<OffsetsFetched>(request, fetched => AnswerOne(fetched), error => RefuseOne(request, wanted ?? [], error))
+            .Send(new FetchOffsets(request.Part(0), body.GroupId, wanted) { IsStable = body.RequireStable });
+    }
+
+    private static OffsetFetchResponse AnswerOne(OffsetsFetched fetched)
+    {
+        var response = new OffsetFetchResponse { ErrorCode = (short)fetched.Error.ToErrorCode() };
+        foreach (var topic in fetched.Offsets.GroupBy(offset => offset.Partition.Topic, StringComparer.Ordinal))
+        {
+            response.Topics.Add(new()
+            {
+                Name = topic.Key,
+                Partitions = [.. topic.Select(offset => new OffsetFetchResponse.OffsetFetchResponsePartition
+                {
+                    PartitionIndex = offset.Partition.Partition,
+                    ErrorCode = (short)(fetched.Unstable.Contains(offset.Partition) ? ErrorCode.UnstableOffsetCommit : ErrorCode.None),
+                    CommittedOffset = fetched.Unstable.Contains(offset.Partition) ? -1 : offset.Offset?.Offset.Value ?? -1,
+                    CommittedLeaderEpoch = offset.Offset?.Epoch.Value ?? -1,
+                    Metadata = offset.Offset?.Metadata ?? "",
+                })],
+            });
+        }
+
+        return response;
+    }
+
+    /// <summary>The error of each partition when the whole group is refused.</summary>
+    /// <remarks>Without one, a client that reads only the partitions would conclude that nothing is committed. After NOT_COORDINATOR,
+    /// librdkafka finds the new coordinator but repeats the request only if a partition is unstable; otherwise it never starts
+    /// to fetch (https://github.com/confluentinc/librdkafka/issues/5586).</remarks>
+    private static ErrorCode PartitionError(PendingRequest request, GroupError error) =>
+        error is GroupError.NotCoordinator or GroupError.CoordinatorNotAvailable
+        && request.Header.Version >= FirstVersionWithUnstableOffsets
+            ? ErrorCode.UnstableOffsetCommit
+            : error.ToErrorCode();
+
+    private static OffsetFetchResponse RefuseOne(PendingRequest request, ImmutableArray<TopicPartition> wanted, GroupError error)
+    {
+        var response = AnswerOne(new OffsetsFetched(default, error, [.. wanted.Select(partition => (partition, (CommittedOffset?)null))]));
+        foreach (var partition in response.Topics.SelectMany(topic => topic.Partitions))
+        {
+            partition.ErrorCode = (short)PartitionError(request, error);
+        }
+
+        return response;
+    }
+
+    private sealed class ManyGroups(PendingRequest request, OffsetFetchRequest body) : GatherCall(request)
+    {
+        private readonly OffsetFetchResponse _response = new();
+
+        protected override IResponse Response => _response;
+
+        public void Start()
+        {
+            foreach (var group in body.Groups)
+            {
+                var part = _response.Groups.Count;
+                var answer = new OffsetFetchResponse.OffsetFetchResponseGroup { GroupId = group.GroupId };
+                _response.Groups.Add(answer);
+                if (Request.Header.Version >= FirstVersionWithTopicIds)
+                {
+                    FindNames(group.Topics, answer);
+                }
+
+                ImmutableArray<TopicPartition>? wanted = group.Topics is { } topics
+                    ? [.. topics.SelectMany(topic => topic.PartitionIndexes.Select(partition => new TopicPartition(topic.Name, partition)))]
+                    : null;
+                Ask(part, Request.Node.Groups,
+                    new FetchOffsets(Request.Part(part), group.GroupId, wanted, group.MemberId ?? "", group.MemberEpoch) { IsStable = body.RequireStable });
+            }
+
+            AnswerWhenAllReplied();
+        }
+
+        /// <summary>Resolves topic IDs to the names that the coordinator uses. Unknown IDs get their error here.</summary>
+        private void FindNames(List<OffsetFetchRequest.OffsetFetchRequestTopics>? topics, OffsetFetchResponse.OffsetFetchResponseGroup answer) => topics?.RemoveAll(topic =>
+        {
+            if (Request.Node.Metadata.Current.Topic(topic.TopicId) is { } known)
+            {
+                topic.Name = known.Name;
+                return false;
+            }
+
+            answer.Topics.Add(Refused(topic, ErrorCode.UnknownTopicId));
+            return true;
+        });
+
+        private static OffsetFetchResponse.OffsetFetchResponseTopics Refused(
+            OffsetFetchRequest.OffsetFetchRequestTopics topic, ErrorCode error)
+        {
+            var partitions = topic.PartitionIndexes.Select(partition => new OffsetFetchResponse.OffsetFetchResponsePartitions
+            {
+                PartitionIndex = partition,
+                CommittedOffset = -1,
+                Metadata = "",
+                ErrorCode = (short)error,
+            });
+            return new() { Name = topic.Name, TopicId = topic.TopicId, Partitions = [.. partitions] };
+        }
+
+        private void Refuse(int part, GroupError error)
+        {
+            var answer = _response.Groups[part];
+            answer.ErrorCode = (short)error.ToErrorCode();
+            answer.Topics.AddRange((body.Groups[part].Topics ?? []).Select(topic => Refused(topic, PartitionError(Request, error))));
+        }
+
+        protected override void Take(int part, IReply reply)
+        {
+            var answer = _response.Groups[part];
+            if (reply is not OffsetsFetched fetched)
+            {
+                Refuse(part, (reply as GroupRefused)?.Error ?? GroupError.CoordinatorNotAvailable);
+                return;
+            }
+
+            answer.ErrorCode = (short)fetched.Error.ToErrorCode();
+            foreach (var topic in fetched.Offsets.GroupBy(offset => offset.Partition.Topic, StringComparer.Ordinal))
+            {
+                answer.Topics.Add(new()
+                {
+                    Name = topic.Key,
+                    TopicId = Request.Node.Metadata.Current.Topic(topic.Key)?.Id ?? Guid.Empty,
+                    Partitions = [.. topic.Select(offset => new OffsetFetchResponse.OffsetFetchResponsePartitions
+                    {
+                        PartitionIndex = offset.Partition.Partition,
+                        ErrorCode = (short)(fetched.Unstable.Contains(offset.Partition) ? ErrorCode.UnstableOffsetCommit : ErrorCode.None),
+                        CommittedOffset = fetched.Unstable.Contains(offset.Partition) ? -1 : offset.Offset?.Offset.Value ?? -1,
+                        CommittedLeaderEpoch = offset.Offset?.Epoch.Value ?? -1,
+                        Metadata = offset.Offset?.Metadata ?? "",
+                    })],
+                });
+            }
+        }
+
+        protected override void TimedOut(int part) => Refuse(part, GroupError.CoordinatorNotAvailable);
+    }
+}

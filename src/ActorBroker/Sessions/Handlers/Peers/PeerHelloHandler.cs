@@ -1,0 +1,28 @@
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Replication;
+
+namespace ActorBroker.Sessions.Handlers.Peers;
+
+/// <summary>The first step of the peer handshake. The sender is not authenticated yet.</summary>
+internal sealed class PeerHelloHandler() : RequestHandler<PeerHelloRequest>(ApiKey.PeerHello, 0, 0)
+{
+    protected override void Handle(PendingRequest request, PeerHelloRequest body)
+    {
+        if (request.Node.Peers is not { } peers)
+        {
+            request.CloseConnection("this node accepts no peer connections here");
+            return;
+        }
+
+        request.Gate ??= new PeerGate(peers.Identity.Node, peers.Identity.Key);
+        if (request.Gate.Hear(body, out var refusal) is { } answer)
+        {
+            request.Reply(answer);
+        }
+        else
+        {
+            request.CloseConnection(refusal);
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Replication;
+using ActorBroker.Storage;
+using Akka.Actor;
+
+namespace ActorBroker.Sessions.Handlers.Peers;
+
+/// <summary>Delivers another node's RPCs and Raft messages. The response acknowledges this request and all earlier ones.</summary>
+internal sealed class PeerMessagesHandler() : RequestHandler<PeerMessagesRequest>(ApiKey.PeerMessages, 0, PeerHandshake.MessagesVersion)
+{
+    /// <summary>Produce path 6/8 (a): the follower's <see cref="ClientSessionActor"/> has read the leader's request like a client's. This
+    /// decodes its Raft messages. Next: <see cref="Partitions.ReplicaDoor.Deliver(ReplicaMail)"/>.</summary>
+    protected override void Handle(PendingRequest request, PeerMessagesRequest body)
+    {
+        if (request.Gate?.Peer is not { } peer)
+        {
+            request.CloseConnection("peer messages from a connection that has not authenticated as a node");
+            return;
+        }
+
+        var peers = request.Node.Peers!;
+        if (body.Messages.Count > 0)
+        {
+            var messages = body.Messages.Select(message => new PeerLetter(message.Kind, message.Body.ToArray()));
+            peers.Transport.Tell(new PeerDelivery(peer, [.. messages]), ActorRefs.NoSender);
+        }
+
+        if (body.SenderNumber != 0)
+        {
+            var pressure = Math.Clamp(body.DiskPressure, (sbyte)DiskPressure.None, (sbyte)DiskPressure.Critical);
+            request.Node.Storage.Space.SetPressureOf(peer, (DiskPressure)pressure);
+            peers.Replicas.Deliver(new PeerHeartbeat(peer, new PeerSession(body.ReceiverNumber, body.SenderNumber)));
+        }
+
+        var hasRoom = body.Mails.Count == 0 || request.HasRoomForRecords;
+        foreach (var mail in body.Mails)
+        {
+            if (!ReplicaMailCoding.TryRead(mail, peer, peers.Identity.Node, out var topicId, out var message, out var refusal))
+            {
+                request.CloseConnection(refusal);
+                return;
+            }
+
+            // Raft resends dropped records. Pausing the connection instead would stall all other partitions.
+            if (mail.Records is null || hasRoom)
+            {
+                peers.Replicas.Deliver(new ReplicaMail(topicId, mail.Partition, mail.LogStart, message, mail.Records is { } records ? request.Lease(records) : null)
+                {
+                    Session = new PeerSession(mail.ReceiverNumber, mail.SenderNumber),
+                    CleanedTo = mail.CleanedTo,
+                    RemoteRoot = mail.RemoteRoot.IsEmpty ? null : mail.RemoteRoot.ToArray(),
+                    Producers = mail.Producers.IsEmpty ? null : mail.Producers.ToArray(),
+                });
+            }
+        }
+
+        if (body.NeedsNoAnswer)
+        {
+            request.ReplyNothing();
+        }
+        else
+        {
+            request.Reply(new PeerMessagesResponse());
+        }
+    }
+}

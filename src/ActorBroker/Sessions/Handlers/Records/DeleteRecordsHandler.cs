@@ -1,0 +1,83 @@
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Sessions.Handlers.Records;
+
+/// <summary>Deletes the records before an offset (KIP-107).</summary>
+internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsRequest>(ApiKey.DeleteRecords)
+{
+    protected override void Handle(PendingRequest request, DeleteRecordsRequest body) => new Call(request).Start(body);
+
+    private sealed class Call(PendingRequest request) : GatherCall(request)
+    {
+        private readonly List<DeleteRecordsResponse.DeleteRecordsPartitionResult> _answers = [];
+        private readonly DeleteRecordsResponse _response = new();
+
+        protected override IResponse Response => _response;
+
+        public void Start(DeleteRecordsRequest body)
+        {
+            foreach (var topic in body.Topics)
+            {
+                var topicAnswer = new DeleteRecordsResponse.DeleteRecordsTopicResult { Name = topic.Name };
+                _response.Topics.Add(topicAnswer);
+                foreach (var partition in topic.Partitions)
+                {
+                    var answer = new DeleteRecordsResponse.DeleteRecordsPartitionResult { PartitionIndex = partition.PartitionIndex, LowWatermark = -1 };
+                    topicAnswer.Partitions.Add(answer);
+                    _answers.Add(answer);
+                    var name = new TopicPartition(topic.Name, partition.PartitionIndex);
+                    if (TopicNames.IsInternal(topic.Name))
+                    {
+                        answer.ErrorCode = (short)ErrorCode.InvalidTopicException;
+                        Request.TellRefusal($"{topic.Name} is an internal topic");
+                    }
+                    else if (Request.Node.Partitions.FindLeader(name) is { Fenced: null } route)
+                    {
+                        if (route.Settings.Link.WhyReadOnly(topic.Name) is { } readOnly)
+                        {
+                            answer.ErrorCode = (short)route.Settings.Link.WriteError;
+                            Request.TellRefusal(readOnly);
+                            continue;
+                        }
+
+                        if (route.Settings.CleanupPolicy == CleanupPolicy.Compact)
+                        {
+                            answer.ErrorCode = (short)ErrorCode.PolicyViolation;
+                            Request.TellRefusal($"{topic.Name} keeps the last record of each key: its cleanup.policy has no delete");
+                            continue;
+                        }
+
+                        var part = _answers.Count - 1;
+                        Ask(part, route.Actor, new DeleteRecords(Request.Part(part), new Offset(partition.Offset)));
+                    }
+                    else
+                    {
+                        answer.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
+                    }
+                }
+            }
+
+            var limitMs = Request.Node.Settings.RequestTimeout.TotalMilliseconds;
+            AnswerWhenAllReplied(TimeSpan.FromMilliseconds(body.TimeoutMs > 0 ? Math.Min(body.TimeoutMs, limitMs) : limitMs));
+        }
+
+        protected override void Take(int part, IReply reply)
+        {
+            if (reply is RecordsDeleted deleted)
+            {
+                _answers[part].LowWatermark = deleted.LogStart.Value;
+            }
+            else if (reply is FetchRefused refused)
+            {
+                _answers[part].ErrorCode = (short)refused.Error.ToErrorCode();
+            }
+        }
+
+        protected override void TimedOut(int part) => _answers[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
+    }
+}

@@ -1,0 +1,508 @@
+using ActorBroker.Cluster;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Observability;
+using ActorBroker.Partitions;
+using ActorBroker.Sessions.Authorization;
+using ActorBroker.Sessions.Fetching;
+
+namespace ActorBroker.Sessions.Handlers.Records;
+
+/// <summary>Serves consumers.</summary>
+/// <remarks>Batches are served as stored. Kafka refuses zstd batches below Fetch version 10, but this broker serves them, because kafka-python uses version 4 and can read zstd. A client that cannot read them reports that itself.</remarks>
+internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch)
+{
+    private const short FirstVersionWithTopicIds = 13;
+    private const sbyte CommittedOnly = 1;
+
+    /// <summary>kafka-python up to 2.0 uses this version, and throws on a response that has batches but no records. Clients of later versions skip empty batches, so they get all of them.</summary>
+    private const short LastVersionThatNeedsRecords = 4;
+
+    protected override void Handle(PendingRequest request, FetchRequest body)
+    {
+        // A throttled client gets an empty response. The Java client ignores a new session in such a response, so none is created.
+        var mustWait = request.Quotas.DebtOf(QuotaKey.ConsumerByteRate) > TimeSpan.Zero;
+        if (mustWait && body.SessionEpoch == FetchSessions.InitialEpoch)
+        {
+            request.Reply(new FetchResponse());
+            return;
+        }
+
+        var error = request.Node.FetchSessions.Open(body, request.Header.Version >= FirstVersionWithTopicIds, request.Node.Now(), request.Login.Rights.User, out var session);
+        if (error != ErrorCode.None)
+        {
+            request.Reply(new FetchResponse { ErrorCode = (short)error });
+            return;
+        }
+
+        if (mustWait)
+        {
+            request.Reply(new FetchResponse { SessionId = session is null ? 0 : request.Node.FetchSessions.IdOf(session) });
+            session?.Leave(request.Node.Now());
+            return;
+        }
+
+        new Call(request, body, session).Start();
+    }
+
+    /// <summary>One fetch request in progress.</summary>
+    /// <remarks>If there are few partitions and their limits fit into the response, each replies as soon as it has enough data. Otherwise they first report their available bytes, and those with data are read in request order while space remains, so that empty partitions reserve none. Unread partitions stay parked for the next request.</remarks>
+    /// <param name="session">Null for a sessionless fetch, which lists all its partitions.</param>
+    private sealed class Call(PendingRequest request, FetchRequest body, FetchSession? session) : IReplyTarget
+    {
+        /// <summary>Up to this many partitions can be fetched directly, without standing fetches.</summary>
+        private const int FewPartitions = 8;
+
+        private readonly List<Part> _parts = [];
+        private readonly FetchResponse _response = new();
+        private StandingFetches? _standing;
+        private FetchBudget _budget;
+        private bool _isFull;
+        private long _bytesLeft;
+        private long _bytesFound;
+        private int _open;
+        private int _asked;
+        private bool _fits;
+        private bool _mustAnswer;
+        private bool _isOverdue;
+        private bool _hasToldOfRefusal;
+
+        public void Start()
+        {
+            var partitions = session?.Partitions ?? FetchedPartition.AllOf(body);
+            var wanted = partitions.Sum(static partition => (long)Math.Max(0, partition.Wanted.PartitionMaxBytes));
+            var allowed = request.Quotas.BurstOf(QuotaKey.ConsumerByteRate, request.Node.Settings.FetchBytesMax);
+            var bytesMax = Math.Clamp(body.MaxBytes, 1, allowed);    // the first batch is returned whole even above this limit
+            _budget = new FetchBudget(bytesMax);
+            _fits = wanted <= bytesMax && partitions.Count <= FewPartitions;
+            _bytesLeft = Math.Min(wanted, bytesMax);
+            request.Reserve(_bytesLeft);
+            foreach (var partition in partitions)
+            {
+                Add(partition);
+            }
+
+            var wait = TimeSpan.FromMilliseconds(Math.Clamp(body.MaxWaitMs, 0, request.Node.Settings.FetchWaitMax.TotalMilliseconds));
+            _isOverdue = wait == TimeSpan.Zero;
+            _mustAnswer |= body.MinBytes <= 0 || _isOverdue || _parts.Exists(static part => part.IsDone);
+            if (_open == 0)
+            {
+                Reply();
+                return;
+            }
+
+            request.Await(this, _isOverdue ? request.Node.Settings.RequestTimeout : wait);
+            Ask();
+        }
+
+        public void OnReply(IReply reply)
+        {
+            if (FindPart(reply.Id) is not { Sent: { } sent } part)
+            {
+                ReplyReturns.GiveBack(reply, request.Replies);
+                return;
+            }
+
+            if (part.IsDone)
+            {
+                request.Standing.OnReply(reply);    // keep the update for the next request
+                ReplyReturns.GiveBack(reply, request.Replies);
+                return;
+            }
+
+            _asked -= sent.State == FetchState.Asked ? 1 : 0;
+            switch (reply)
+            {
+                case FetchParked parked:
+                    sent.OnParked(parked);
+                    break;
+                case Fetched fetched:
+                    Forget(sent);
+                    OnFetched(part, fetched);
+                    break;
+                case FetchRefused refused:
+                    Forget(sent);
+                    Finish(part, refused.Error.ToErrorCode().OrElsewhere(request.Node, part.Name), refused.HighWatermark, refused.HighWatermark, refused.LogStart);
+                    _mustAnswer = true;
+                    break;
+                default:
+                    return;
+            }
+
+            Proceed();
+        }
+
+        public void OnTimeout()
+        {
+            if (_isOverdue)
+            {
+                // Some partitions did not reply in time. The client fetches them again.
+                GiveUp();
+                return;
+            }
+
+            _isOverdue = true;
+            _mustAnswer = true;
+            request.Await(this, request.Node.Settings.RequestTimeout);
+            Proceed();
+        }
+
+        public void OnAbandoned()
+        {
+            foreach (var part in _parts)
+            {
+                if (part is { IsDone: false, Sent: { } sent } && !StandingFetches.IsOne(sent.Id))
+                {
+                    sent.Abandon(request.Session);
+                }
+            }
+
+            session?.Leave(request.Node.Now());
+        }
+
+        private void Add(FetchedPartition partition)
+        {
+            var (topic, error) = (partition.Key.Topic, ErrorCode.None);
+            var hasTopicId = request.Header.Version >= FirstVersionWithTopicIds;
+            if (hasTopicId)
+            {
+                var image = request.Node.Metadata.Current.Topic(partition.Key.TopicId);
+                topic = image?.Name ?? "";
+                error = image is null ? ErrorCode.UnknownTopicId : ErrorCode.None;
+            }
+
+            // Authorized here instead of in RequestRules: the partitions may come from the fetch session, and topic IDs are resolved only now.
+            if (error == ErrorCode.None && !MayRead(topic))
+            {
+                error = ErrorCode.TopicAuthorizationFailed;
+            }
+
+            // Records must not be null, which some clients treat as a corrupt response.
+            var answer = new FetchResponse.PartitionData
+            {
+                PartitionIndex = partition.Key.Partition,
+                HighWatermark = -1,
+                Records = ReadOnlyMemory<byte>.Empty,
+                AbortedTransactions = body.IsolationLevel == CommittedOnly ? [] : null,
+            };
+            var name = new TopicPartition(topic, partition.Key.Partition);
+            var route = error == ErrorCode.None ? request.Node.Partitions.FindLeader(name) ?? NearReplicas.FindFollower(request.Node, name, body.RackId) : null;
+            if (hasTopicId && route?.TopicId != partition.Key.TopicId)
+            {
+                route = null;    // the route still belongs to a deleted topic
+            }
+
+            var part = new Part(partition, name, answer, route);
+            _parts.Add(part);
+            _open++;
+            if (route is not { ServesReaders: true })
+            {
+                Finish(part, error == ErrorCode.None ? MissingRoute.ErrorFor(request.Node, name) : error, Offset.None, Offset.None, Offset.None);
+            }
+        }
+
+        private bool MayRead(string topic)
+        {
+            var need = new Need(AccessOperation.Read, ResourceKind.Topic, topic);
+            var isMet = need.IsMet(request.Login.Rights);
+            if (!isMet && !_hasToldOfRefusal)
+            {
+                _hasToldOfRefusal = true;
+                RequestAccess.Tell(request, need);
+            }
+
+            return isMet;
+        }
+
+        private void Ask()
+        {
+            // A fetch that does not wait needs the current state, so it cannot use standing fetches.
+            _standing = !_fits && !_isOverdue && request.Standing.TryUse(request.Call) ? request.Standing : null;
+            var bytesMin = _standing is not null ? Math.Max(1, body.MinBytes) : _mustAnswer ? 0 : Math.Max(0, body.MinBytes);
+            for (var i = 0; i < _parts.Count; i++)
+            {
+                var part = _parts[i];
+                if (part.IsDone)
+                {
+                    continue;
+                }
+
+                var wanted = part.Asked.Wanted;
+                var fetch = new Fetch(request.Part(i), new Offset(wanted.FetchOffset), part.BytesMax, bytesMin, new LeaderEpoch(wanted.CurrentLeaderEpoch))
+                {
+                    Memory = request.Replies,
+                    WaitsForCompletion = !_fits,
+                    IsCommittedOnly = body.IsolationLevel == CommittedOnly,
+                    NeedsRecords = request.Header.Version <= LastVersionThatNeedsRecords,
+                    Near = NearReplicaOf(part),
+                    IsImpatient = body.MaxWaitMs > 0 || _parts.Count > 1,
+                    DelayedRecords = body.DelayedRecords,
+                };
+                part.Sent = _standing?.Ask(part.Name, part.Route!, fetch, i);
+                if (part.Sent is null)
+                {
+                    part.Sent = new SentFetch(part.Name, part.Route!, fetch);
+                    part.Sent.Send(request.Session);
+                }
+
+                _asked += part.Sent.State == FetchState.Asked ? 1 : 0;
+            }
+
+            _standing?.AbandonUnused();
+            Proceed();
+        }
+
+        private NodeId NearReplicaOf(Part part) =>
+            part.Route!.Role == PartitionRole.Follower ? request.Node.Node
+            : body.RackId.Length > 0 && request.Standing.Referrals.MaySend(part.Name, request.Node.Now()) ? NearReplicas.Find(request.Node, part.Name, body.RackId)
+            : NodeId.None;
+
+        private Part? FindPart(RequestId id) =>
+            !StandingFetches.IsOne(id) ? _parts[id.Part]
+            : _standing?.Find(id) is { Part: not SentFetch.Unused } sent ? _parts[sent.Part]
+            : null;
+
+        private void Forget(SentFetch sent)
+        {
+            if (StandingFetches.IsOne(sent.Id))
+            {
+                _standing!.Remove(sent);
+            }
+        }
+
+        private void OnFetched(Part part, Fetched fetched)
+        {
+            _bytesLeft += part.Reserved;
+
+            // It had the rest of the response: asking each later partition for the few bytes left would cost a round trip each.
+            _isFull |= part.Reserved > 0 && part.Reserved < part.BytesMax && part.IsLimitHard && fetched.Batches is null;
+            if (!MayRead(part.Name.Topic))
+            {
+                // The ACL was revoked while the request waited.
+                ReplyReturns.GiveBack(fetched, request.Replies);
+                Finish(part, ErrorCode.TopicAuthorizationFailed, Offset.None, Offset.None, Offset.None);
+                _mustAnswer = true;
+                return;
+            }
+
+            Finish(part, ErrorCode.None, fetched.HighWatermark, fetched.LastStable, fetched.LogStart);
+            if (fetched.ReadAt != NodeId.None)
+            {
+                request.Standing.Referrals.Sent(part.Name, request.Node.Now());
+                part.Answer.PreferredReadReplica = fetched.ReadAt.Value;
+                _mustAnswer = true;    // there may be records
+            }
+
+            if (fetched.Batches is { } batches)
+            {
+                request.Own(batches, fetched.BytesTaken);
+                part.Answer.Records = batches.Bytes;
+                foreach (var aborted in fetched.Aborted)
+                {
+                    part.Answer.AbortedTransactions!.Add(new() { ProducerId = aborted.ProducerId, FirstOffset = aborted.First.Value });
+                }
+
+                _bytesFound += batches.Length;
+                _bytesLeft = Math.Max(0, _bytesLeft - batches.Length);
+            }
+        }
+
+        private void Proceed()
+        {
+            if (_open > 0 && _asked == 0)
+            {
+                long parkedBytes = 0;
+                foreach (var part in _parts)
+                {
+                    parkedBytes += part.IsParked ? part.Sent!.Available : 0;
+                }
+
+                if (_mustAnswer || _bytesFound + parkedBytes >= body.MinBytes)
+                {
+                    _mustAnswer = true;
+                    CompleteParked();
+                }
+
+                if (_bytesFound > 0)
+                {
+                    // The records already read hold memory that other requests need, so do not wait for more.
+                    CompleteShort();
+                }
+            }
+
+            if (_open == 0)
+            {
+                Reply();
+            }
+        }
+
+        /// <summary>Reads parked partitions while their limits fit into the response. The rest wait until the actual sizes are known.</summary>
+        private void CompleteParked()
+        {
+            var isRead = false;
+            var hasRecords = _bytesFound > 0;
+            foreach (var part in _parts)
+            {
+                if (!part.IsParked)
+                {
+                    continue;
+                }
+
+                var sent = part.Sent!;
+                if (!_fits && sent.Available > 0 && part.Reserved == 0)
+                {
+                    if (_bytesLeft < part.BytesMax && isRead && !_isFull)
+                    {
+                        return;
+                    }
+
+                    part.Reserved = _isFull ? 0 : (int)Math.Min(part.BytesMax, _bytesLeft);
+                    part.IsLimitHard = hasRecords;
+                    hasRecords |= part.Reserved > 0;
+                    _bytesLeft -= part.Reserved;
+                    isRead |= part.Reserved > 0 || _standing is null;
+                }
+
+                if (StandingFetches.IsOne(sent.Id) && part.Reserved == 0)
+                {
+                    Finish(part, ErrorCode.None, sent.HighWatermark, sent.LastStable, sent.LogStart);    // the fetch stays parked
+                }
+                else
+                {
+                    Complete(part, _fits ? part.BytesMax : part.Reserved);
+                }
+            }
+        }
+
+        private void CompleteShort()
+        {
+            foreach (var part in _parts)
+            {
+                if (part is { IsDone: false, Sent.State: FetchState.Short })
+                {
+                    Complete(part, 0);
+                }
+            }
+        }
+
+        private void Complete(Part part, int bytesMax)
+        {
+            part.Sent!.Complete(bytesMax, part.IsLimitHard, request.Session);
+            _asked++;
+        }
+
+        private void GiveUp()
+        {
+            foreach (var part in _parts)
+            {
+                if (!part.IsDone)
+                {
+                    Forget(part.Sent!);
+                    part.Sent!.Abandon(request.Session);
+                    Finish(part, ErrorCode.RequestTimedOut, Offset.None, Offset.None, Offset.None);
+                }
+            }
+
+            Reply();
+        }
+
+        private void Reply()
+        {
+            _standing?.Leave();
+            if (request.Login.WhyOver() is { } why)
+            {
+                // Clients authenticate again after a disconnect, but hand an authorization error to the application.
+                session?.Leave(request.Node.Now());
+                request.CloseConnection(why);
+                return;
+            }
+
+            foreach (var part in _parts)
+            {
+                LimitRecords(part);
+
+                // An incremental response contains only the partitions that changed.
+                if (part.Asked.Learn(part.Answer) || session is null)
+                {
+                    AddTo(_response.Responses, part);
+                }
+            }
+
+            if (session is not null)
+            {
+                session.Rotate();
+                _response.SessionId = request.Node.FetchSessions.IdOf(session);
+                session.Leave(request.Node.Now());
+            }
+
+            CurrentLeaders.AddTo(_response, request.Header.Version, request.Node);
+            request.Quotas.Spend(QuotaKey.ConsumerByteRate, _budget.BytesTaken);
+            request.Reply(_response);
+        }
+
+        private void LimitRecords(Part part)
+        {
+            var records = _budget.Take(part.Answer.Records ?? default, part.BytesMax);
+            part.Answer.Records = records;
+            if (records.IsEmpty)
+            {
+                part.Answer.AbortedTransactions?.Clear();
+            }
+            else if (RecordTraces.IsOn)
+            {
+                var from = new Offset(part.Asked.Wanted.FetchOffset);
+                RecordTraces.Delivered(request.Node.Node, part.Name, records.Span, from, request.Header.ClientId);
+            }
+        }
+
+        private static void AddTo(List<FetchResponse.FetchableTopicResponse> topics, Part part)
+        {
+            var key = part.Asked.Key;
+            if (topics.Count == 0 || topics[^1].TopicId != key.TopicId || topics[^1].Topic != part.Name.Topic)
+            {
+                topics.Add(new FetchResponse.FetchableTopicResponse { TopicId = key.TopicId, Topic = part.Name.Topic });
+            }
+
+            topics[^1].Partitions.Add(part.Answer);
+        }
+
+        private void Finish(Part part, ErrorCode error, Offset highWatermark, Offset lastStable, Offset logStart)
+        {
+            part.IsDone = true;
+            _open--;
+            part.Answer.ErrorCode = (short)error;
+            part.Answer.HighWatermark = highWatermark.Value;
+            part.Answer.LastStableOffset = lastStable.Value;
+            part.Answer.LogStartOffset = logStart.Value;
+        }
+    }
+
+    /// <summary>One partition of the request.</summary>
+    private sealed class Part(FetchedPartition asked, TopicPartition name, FetchResponse.PartitionData answer, PartitionRoute? route)
+    {
+        public FetchedPartition Asked { get; } = asked;
+
+        public TopicPartition Name { get; } = name;
+
+        public FetchResponse.PartitionData Answer { get; } = answer;
+
+        public PartitionRoute? Route { get; } = route;
+
+        public int BytesMax { get; } = Math.Max(0, asked.Wanted.PartitionMaxBytes);
+
+        /// <summary>The fetch sent to the partition, or null. It can stay parked after this part is done.</summary>
+        public SentFetch? Sent { get; set; }
+
+        public bool IsDone { get; set; }
+
+        public bool IsParked => !IsDone && Sent!.State == FetchState.Parked;
+
+        /// <summary>The response bytes reserved for this part while it is read.</summary>
+        public int Reserved { get; set; }
+
+        /// <inheritdoc cref="Fetch.IsLimitHard"/>
+        public bool IsLimitHard { get; set; }
+    }
+}

@@ -1,0 +1,49 @@
+using System.Collections.Immutable;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+using ActorBroker.Transactions;
+
+namespace ActorBroker.Sessions.Handlers.Transactional;
+
+/// <summary>Adds partitions to a producer's transaction. Versions 4 and later are for brokers, which use peer RPCs here instead.</summary>
+internal sealed class AddPartitionsToTxnHandler() : RequestHandler<AddPartitionsToTxnRequest>(ApiKey.AddPartitionsToTxn)
+{
+    private const short FirstVersionWithFenced = 2;
+
+    protected override void Handle(PendingRequest request, AddPartitionsToTxnRequest body)
+    {
+        var image = request.Node.Metadata.Current;
+        var partitions = body.V3AndBelowTopics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition))).ToImmutableArray();
+        if (partitions.Any(partition => image.Partition(partition) is null))
+        {
+            request.Reply(Answer(body, partition => image.Partition(partition) is null ? ErrorCode.UnknownTopicOrPartition : ErrorCode.OperationNotAttempted));
+            return;
+        }
+
+        new TransactionCall<TransactionAnswered>(
+            request,
+            _ => new AddToTransaction(request.Part(0), body.V3AndBelowTransactionalId, body.V3AndBelowProducerId, body.V3AndBelowProducerEpoch, partitions),
+            _ => Answer(body, _ => ErrorCode.None),
+            error => Answer(body, _ => error.ToErrorCode(request.Header.Version >= FirstVersionWithFenced))).Start();
+    }
+
+    private static AddPartitionsToTxnResponse Answer(AddPartitionsToTxnRequest body, Func<TopicPartition, ErrorCode> errorOf) => new()
+    {
+        ResultsByTopicV3AndBelow =
+        [
+            .. body.V3AndBelowTopics.Select(topic => new AddPartitionsToTxnResponse.AddPartitionsToTxnTopicResult
+            {
+                Name = topic.Name,
+                ResultsByPartition =
+                [
+                    .. topic.Partitions.Select(partition => new AddPartitionsToTxnResponse.AddPartitionsToTxnPartitionResult
+                    {
+                        PartitionIndex = partition,
+                        PartitionErrorCode = (short)errorOf(new TopicPartition(topic.Name, partition)),
+                    }),
+                ],
+            }),
+        ],
+    };
+}

@@ -1,0 +1,69 @@
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using ActorBroker.Sessions.Handlers.Records;
+
+namespace ActorBroker.Sessions.Handlers.Transactional;
+
+/// <summary>Lists each partition's active producers and their open transactions (KIP-664).</summary>
+internal sealed class DescribeProducersHandler() : RequestHandler<DescribeProducersRequest>(ApiKey.DescribeProducers)
+{
+    protected override void Handle(PendingRequest request, DescribeProducersRequest body) => new Call(request).Start(body);
+
+    private sealed class Call(PendingRequest request) : GatherCall(request)
+    {
+        private readonly List<DescribeProducersResponse.PartitionResponse> _answers = [];
+        private readonly DescribeProducersResponse _response = new();
+
+        protected override IResponse Response => _response;
+
+        public void Start(DescribeProducersRequest body)
+        {
+            foreach (var topic in body.Topics)
+            {
+                var topicAnswer = new DescribeProducersResponse.TopicResponse { Name = topic.Name };
+                _response.Topics.Add(topicAnswer);
+                foreach (var index in topic.PartitionIndexes)
+                {
+                    var answer = new DescribeProducersResponse.PartitionResponse { PartitionIndex = index };
+                    topicAnswer.Partitions.Add(answer);
+                    _answers.Add(answer);
+                    var name = new TopicPartition(topic.Name, index);
+                    if (Request.Node.Partitions.Find(name) is { ServesReaders: true } route)
+                    {
+                        Ask(_answers.Count - 1, route.Actor, new ListProducers(Request.Part(_answers.Count - 1)));
+                    }
+                    else
+                    {
+                        answer.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
+                    }
+                }
+            }
+
+            AnswerWhenAllReplied();
+        }
+
+        protected override void Take(int part, IReply reply)
+        {
+            if (reply is FetchRefused refused)
+            {
+                _answers[part].ErrorCode = (short)refused.Error.ToErrorCode();
+            }
+            else if (reply is ProducersListed listed)
+            {
+                _answers[part].ActiveProducers = [.. listed.Producers.Select(producer => new DescribeProducersResponse.ProducerState
+                {
+                    ProducerId = producer.ProducerId,
+                    ProducerEpoch = producer.Epoch,
+                    LastSequence = producer.LastSequence,
+                    LastTimestamp = producer.LastWriteMs,
+                    CoordinatorEpoch = -1,
+                    CurrentTxnStartOffset = producer.TransactionStart.Value,
+                })];
+            }
+        }
+
+        protected override void TimedOut(int part) => _answers[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
+    }
+}

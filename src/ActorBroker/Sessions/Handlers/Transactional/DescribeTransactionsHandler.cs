@@ -1,0 +1,56 @@
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Transactions;
+
+namespace ActorBroker.Sessions.Handlers.Transactional;
+
+/// <summary>Describes transactional IDs that this node coordinates.</summary>
+internal sealed class DescribeTransactionsHandler() : RequestHandler<DescribeTransactionsRequest>(ApiKey.DescribeTransactions)
+{
+    protected override void Handle(PendingRequest request, DescribeTransactionsRequest body) => new Call(request).Start(body);
+
+    private sealed class Call(PendingRequest request) : GatherCall(request)
+    {
+        private readonly DescribeTransactionsResponse _response = new();
+
+        protected override IResponse Response => _response;
+
+        public void Start(DescribeTransactionsRequest body)
+        {
+            foreach (var id in body.TransactionalIds)
+            {
+                var part = _response.TransactionStates.Count;
+                _response.TransactionStates.Add(new() { TransactionalId = id });
+                Ask(part, Request.Node.Transactions, new DescribeTransaction(Request.Part(part), id));
+            }
+
+            AnswerWhenAllReplied();
+        }
+
+        protected override void Take(int part, IReply reply)
+        {
+            var state = _response.TransactionStates[part];
+            if (reply is not TransactionDescribed { Error: TransactionError.None } described)
+            {
+                var error = reply switch
+                {
+                    TransactionAnswered answered => answered.Error,
+                    TransactionDescribed refused => refused.Error,
+                    _ => TransactionError.CoordinatorNotAvailable,
+                };
+                state.ErrorCode = (short)error.ToErrorCode();
+                return;
+            }
+
+            state.TransactionState = described.Status.ToString();
+            state.TransactionTimeoutMs = (int)described.Timeout.TotalMilliseconds;
+            (state.TransactionStartTimeMs, state.ProducerId, state.ProducerEpoch) = (described.StartedAt, described.ProducerId, described.ProducerEpoch);
+            foreach (var topic in described.Partitions.GroupBy(partition => partition.Topic, StringComparer.Ordinal))
+            {
+                state.Topics.Add(new() { Topic = topic.Key, Partitions = [.. topic.Select(partition => partition.Partition)] });
+            }
+        }
+
+        protected override void TimedOut(int part) => _response.TransactionStates[part].ErrorCode = (short)ErrorCode.CoordinatorNotAvailable;
+    }
+}

@@ -1,0 +1,63 @@
+using ActorBroker.Controller;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Transactions;
+
+namespace ActorBroker.Sessions.Handlers.Transactional;
+
+/// <summary>A request that is one command to a transactional id's coordinator.</summary>
+/// <param name="command">Builds the command from an unused producer ID, or −1. The few commands that need an ID are resent with one.</param>
+/// <param name="answer">Converts the coordinator's reply to the response.</param>
+/// <param name="refusal">Builds the error response.</param>
+internal sealed class TransactionCall<TReply>(
+    PendingRequest request, Func<long, ITransactionCommand> command, Func<TReply, IResponse> answer, Func<TransactionError, IResponse> refusal) : IReplyTarget
+    where TReply : class, IReply
+{
+    public void Start()
+    {
+        request.Await(this, request.Node.Settings.RequestTimeout);
+        Send(-1);
+    }
+
+    public void OnReply(IReply reply)
+    {
+        switch (reply)
+        {
+            case ProducerBegun { Error: TransactionError.NeedsProducerId }:
+                request.Node.Metadata.Controller.Tell(new ReserveProducerId(request.Part(0)), request.Session);
+                break;
+            case ProducerIdReserved reserved:
+                Send(reserved.ProducerId);
+                break;
+            case ProducerBegun { Error: not TransactionError.None and var error }:
+                Refuse(error);
+                break;
+            case TransactionAnswered { Error: not TransactionError.None and var error }:
+                Refuse(error);
+                break;
+            case TReply expected:
+                request.Reply(answer(expected));
+                break;
+            default:
+                Refuse(TransactionError.CoordinatorNotAvailable);
+                break;
+        }
+    }
+
+    public void OnTimeout() => request.Reply(refusal(TransactionError.CoordinatorNotAvailable));
+
+    public void OnAbandoned()
+    {
+    }
+
+    private void Send(long freshProducerId) => request.Node.Transactions.Tell(command(freshProducerId), request.Session);
+
+    private void Refuse(TransactionError error)
+    {
+        if (error is TransactionError.ProducerFenced or TransactionError.InvalidTimeout or TransactionError.InvalidTransactionState or TransactionError.InvalidProducerIdMapping)
+        {
+            request.TellRefusal($"transactional id {command(-1).TransactionalId}: {error.ToErrorCode()}");
+        }
+
+        request.Reply(refusal(error));
+    }
+}

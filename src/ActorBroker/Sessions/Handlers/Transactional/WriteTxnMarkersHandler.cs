@@ -1,0 +1,86 @@
+using ActorBroker.Groups;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Log;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using ActorBroker.Sessions.Handlers.Records;
+using ActorBroker.Topics;
+
+namespace ActorBroker.Sessions.Handlers.Transactional;
+
+/// <summary>Lets an operator end a hanging transaction in individual partitions (KIP-664). Coordinators use peer RPCs instead.</summary>
+internal sealed class WriteTxnMarkersHandler() : RequestHandler<WriteTxnMarkersRequest>(ApiKey.WriteTxnMarkers)
+{
+    protected override void Handle(PendingRequest request, WriteTxnMarkersRequest body) => new Call(request).Start(body);
+
+    private sealed class Call(PendingRequest request) : GatherCall(request)
+    {
+        private readonly List<WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult> _answers = [];
+        private readonly WriteTxnMarkersResponse _response = new();
+
+        protected override IResponse Response => _response;
+
+        public void Start(WriteTxnMarkersRequest body)
+        {
+            foreach (var marker in body.Markers)
+            {
+                var markerAnswer = new WriteTxnMarkersResponse.WritableTxnMarkerResult { ProducerId = marker.ProducerId };
+                _response.Markers.Add(markerAnswer);
+                foreach (var topic in marker.Topics)
+                {
+                    var topicAnswer = new WriteTxnMarkersResponse.WritableTxnMarkerTopicResult { Name = topic.Name };
+                    markerAnswer.Topics.Add(topicAnswer);
+                    foreach (var index in topic.PartitionIndexes)
+                    {
+                        var answer = new WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult { PartitionIndex = index };
+                        topicAnswer.Partitions.Add(answer);
+                        _answers.Add(answer);
+                        End(marker, new TopicPartition(topic.Name, index), answer);
+                    }
+                }
+            }
+
+            AnswerWhenAllReplied();
+        }
+
+        protected override void Take(int part, IReply reply)
+        {
+            if (reply is AppendRefused refused)
+            {
+                _answers[part].ErrorCode = (short)refused.Error.ToErrorCode();
+            }
+        }
+
+        protected override void TimedOut(int part) => _answers[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
+
+        private void End(WriteTxnMarkersRequest.WritableTxnMarker marker, TopicPartition partition, WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult answer)
+        {
+            if (marker.ProducerId < 0 || marker.ProducerEpoch < 0)
+            {
+                answer.ErrorCode = (short)ErrorCode.InvalidRequest;
+                Request.TellRefusal($"{partition}: no producer has id {marker.ProducerId} and epoch {marker.ProducerEpoch}");
+                return;
+            }
+
+            if (Request.Node.Partitions.FindLeader(partition) is not { Fenced: null } route)
+            {
+                answer.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, partition);
+                return;
+            }
+
+            var now = Request.Node.Clock.GetUtcNow().ToUnixTimeMilliseconds();
+            var type = marker.TransactionResult ? ControlType.Commit : ControlType.Abort;
+            var bytes = ControlRecord.EndMarker(type, marker.ProducerId, marker.ProducerEpoch, marker.CoordinatorEpoch, now);
+            var part = _answers.Count - 1;
+            if (partition.Topic == TopicNames.ConsumerOffsets)
+            {
+                Ask(part, Request.Node.Groups, new EndGroupTransaction(Request.Part(part), partition.Partition, marker.ProducerId, marker.TransactionResult, bytes));
+            }
+            else
+            {
+                Ask(part, route.Actor, new EndTransaction(Request.Part(part), marker.ProducerId, bytes, LeaderEpoch.None));
+            }
+        }
+    }
+}
