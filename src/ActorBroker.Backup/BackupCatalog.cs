@@ -8,11 +8,11 @@ namespace ActorBroker.Backup;
 internal sealed class BackupCatalog
 {
     /// <summary>Since format 2, a partition can have been recopied: see <see cref="BackedUpPartition.Copies"/>.</summary>
-    public const int FormatNow = 2;
+    public const int CurrentFormat = 2;
 
-    private const int NamesLettersMax = 300;
+    private const int NamesLengthMax = 300;
 
-    public int Format { get; set; } = FormatNow;
+    public int Format { get; set; } = CurrentFormat;
 
     /// <summary>The id of the source cluster.</summary>
     public required string Cluster { get; init; }
@@ -31,7 +31,7 @@ internal sealed class BackupCatalog
     public List<BackedUpGroup> Groups { get; set; } = [];
 
     /// <summary>Why <see cref="Ended"/> is null, as a predicate that completes "a run …".</summary>
-    public string WhyUnfinished() => $"was interrupted or left topics out{(Unfinished.Count == 0 ? "" : $" ({Words.Cut(string.Join(", ", Unfinished), NamesLettersMax)})")}";
+    public string WhyUnfinished() => $"was interrupted or left topics out{(Unfinished.Count == 0 ? "" : $" ({Words.Cut(string.Join(", ", Unfinished), NamesLengthMax)})")}";
 }
 
 /// <summary>One incarnation of a topic. A recreated topic of the same name gets a new entry.</summary>
@@ -136,11 +136,11 @@ internal sealed record BackedUpFile
 }
 
 /// <summary>A consumer group's committed offsets, by topic folder and partition.</summary>
-internal sealed record BackedUpGroup(string Name, SortedDictionary<string, SortedDictionary<int, BackedUpPosition>> Positions);
+internal sealed record BackedUpGroup(string Name, SortedDictionary<string, SortedDictionary<int, BackedUpOffset>> Positions);
 
 /// <param name="Offset">The offset in the source cluster.</param>
 /// <param name="Metadata">The metadata committed with the offset.</param>
-internal sealed record BackedUpPosition(long Offset, string Metadata);
+internal sealed record BackedUpOffset(long Offset, string Metadata);
 
 /// <summary>Reads and writes the folder's small files.</summary>
 [JsonSourceGenerationOptions(WriteIndented = true, PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, NewLine = "\n")]

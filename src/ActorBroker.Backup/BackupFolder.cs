@@ -130,8 +130,8 @@ internal sealed class BackupFolder : IDisposable
     private static BackupCatalog? ReadCatalog(BackupPath path)
     {
         var catalog = CheckedJson.Read(path / CatalogName, BackupJson.Default.BackupCatalog);
-        return catalog is null or { Format: <= BackupCatalog.FormatNow } ? catalog
-            : throw new BackupException($"the backup in '{path}' has format {catalog.Format}, and this program supports {BackupCatalog.FormatNow}: use a newer version");
+        return catalog is null or { Format: <= BackupCatalog.CurrentFormat } ? catalog
+            : throw new BackupException($"the backup in '{path}' has format {catalog.Format}, and this program supports {BackupCatalog.CurrentFormat}: use a newer version");
     }
 
     private static void Require(BackupPath path)

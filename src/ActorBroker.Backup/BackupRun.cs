@@ -7,15 +7,15 @@ namespace ActorBroker.Backup;
 /// <summary>One incremental backup. A compacted partition with new records is recopied in full, because the new records do not show which older keys were deleted. The previous copy is deleted once the new one is complete and verified.</summary>
 /// <param name="admin">Retries while brokers are briefly unavailable.</param>
 /// <param name="folder">Locked for writing.</param>
-/// <param name="patience">How long to retry when a broker returns no records where there should be some.</param>
+/// <param name="timeout">How long to retry when a broker returns no records where there should be some.</param>
 /// <param name="fileBytesMax">A new file of batches begins at this size.</param>
-internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo io, TimeSpan patience, long fileBytesMax = BackupRun.FileBytes)
+internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo io, TimeSpan timeout, long fileBytesMax = BackupRun.FileBytes)
 {
     /// <summary>Small, because a file is the unit of pruning and of recopying after damage.</summary>
     public const long FileBytes = 256 * ByteSizes.MiB;
 
     private const int ReadBytes = 4 * ByteSizes.MiB;
-    private static readonly TimeSpan SavePause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>A new leader may not know its high watermark at once.</summary>
     private static readonly TimeSpan NewLeaderWithin = TimeSpan.FromSeconds(5);
@@ -27,7 +27,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
     private readonly SortedSet<string> _unreadable = new(StringComparer.Ordinal);
     private long _savedAt = io.Clock.GetTimestamp();
 
-    private bool IsSaveDue => io.Clock.GetElapsedTime(Volatile.Read(ref _savedAt)) >= SavePause;
+    private bool IsSaveDue => io.Clock.GetElapsedTime(Volatile.Read(ref _savedAt)) >= SaveInterval;
 
     /// <summary>What was copied.</summary>
     public CopyProgress Progress { get; private set; } = new(io, 0);
@@ -62,19 +62,19 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         folder.DropStrayCopies();
         await TakeInventoryAsync(catalog, cancellationToken);
         var hidden = await HiddenNames.FindAsync(admin, catalog, source, groups, cancellationToken);
-        foreach (var warning in hidden.GroupWarnings) Tell(warning);
-        Hidden = [.. hidden.Topics.Where(topics.Takes).Order(StringComparer.Ordinal)];
-        var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine) { Hidden = hidden, IsPruned = entry => IsPruning() && Pruning.Takes(entry, topics, source.Topics) };
-        for (var again = new Backoff(io.Clock, NewLeaderWithin); update.IsShorter(source) && await again.WaitAsync(cancellationToken);)
+        foreach (var warning in hidden.GroupWarnings) Report(warning);
+        Hidden = [.. hidden.Topics.Where(topics.Matches).Order(StringComparer.Ordinal)];
+        var update = new CatalogUpdate(catalog, io.Clock.GetUtcNow(), io.Error.WriteLine) { Hidden = hidden, IsPruned = entry => IsPruning() && Pruning.IsPruned(entry, topics, source.Topics) };
+        for (var backoff = new Backoff(io.Clock, NewLeaderWithin); update.IsShorter(source) && await backoff.WaitAsync(cancellationToken);)
         {
             source = await SourceCluster.ReadAsync(admin, topics, former, groups, io.Clock, cancellationToken);
         }
 
         var chosen = update.Topics(source);
-        (catalog.Format, catalog.Begun, catalog.Ended) = (BackupCatalog.FormatNow, io.Clock.GetUtcNow(), null);
+        (catalog.Format, catalog.Begun, catalog.Ended) = (BackupCatalog.CurrentFormat, io.Clock.GetUtcNow(), null);
         catalog.Unfinished.UnionWith(source.Topics.Select(topic => topic.Name).Concat(source.Offline).Concat(Hidden));
         folder.Save();
-        Part[] parts = [.. chosen.SelectMany(topic => topic.Source.Partitions.Select((_, number) => new Part(topic.Entry, number, topic.Source)))];
+        PartitionCopy[] parts = [.. chosen.SelectMany(topic => topic.Source.Partitions.Select((_, number) => new PartitionCopy(topic.Entry, number, topic.Source)))];
         var delayed = await CopyDelayedAsync(parts, cancellationToken);
         await CopyAsync(parts, cancellationToken);
         delayed.FindAll(each => !_unreadable.Contains(each.Topic.Name)).ForEach(each => each.Commit());
@@ -97,7 +97,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
     /// stays. A first copy that was interrupted stays unfinished.</summary>
     private async Task LeaveOutUnreadableAsync(BackupCatalog catalog, NameFilter topics, CancellationToken cancellationToken)
     {
-        var leftOut = catalog.Topics.Where(topic => topic.Gone is null && catalog.Unfinished.Contains(topic.Name) && !topics.Takes(topic.Name));
+        var leftOut = catalog.Topics.Where(topic => topic.Gone is null && catalog.Unfinished.Contains(topic.Name) && !topics.Matches(topic.Name));
         foreach (var topic in leftOut.ToArray())
         {
             var isNew = topic.AsOf is null;
@@ -106,7 +106,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
                 continue;
             }
 
-            Tell($"topic {topic.Name}, which this user may not read, is left out{(isNew ? "" : ": the folder keeps its earlier copy")}");
+            Report($"topic {topic.Name}, which this user may not read, is left out{(isNew ? "" : ": the folder keeps its earlier copy")}");
             catalog.Unfinished.Remove(topic.Name);
             if (isNew)
             {
@@ -116,8 +116,8 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
     }
 
     private async Task<bool> IsUnreadableAsync(BackedUpTopic topic, CancellationToken cancellationToken) =>
-        await admin.FindTopicAsync(topic.Name, ct: cancellationToken).OrNothingAsync() is { } found
-        && found.Led().ToArray() is [var partition, ..]
+        await admin.FindTopicAsync(topic.Name, ct: cancellationToken).OrNullAsync() is { } found
+        && found.PartitionsWithLeader().ToArray() is [var partition, ..]
         && await new PartitionBatches(admin, new(topic.Name, partition)).ReadAsync(Offset.Zero, 1, ct: cancellationToken).IsNotAllowedAsync();
 
     /// <summary>Drops the topics whose folder the operator has deleted. Those that still exist in the cluster are copied again.</summary>
@@ -126,7 +126,7 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         var withFiles = catalog.Topics.Where(topic => topic.Partitions.Exists(partition => partition.Files.Count > 0));
         foreach (var topic in withFiles.Where(topic => !folder.FolderOf(topic).IsFolder).ToArray())
         {
-            Tell($"'{folder.FolderOf(topic)}' was deleted: {(topic.Gone is null ? $"topic {topic.Name} is copied again" : "the topic is dropped from the backup")}");
+            Report($"'{folder.FolderOf(topic)}' was deleted: {(topic.Gone is null ? $"topic {topic.Name} is copied again" : "the topic is dropped from the backup")}");
             catalog.Topics.Remove(topic);
         }
     }
@@ -134,46 +134,46 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
     private async Task TakeInventoryAsync(BackupCatalog catalog, CancellationToken cancellationToken)
     {
         var parts = catalog.Topics.Where(topic => topic.Gone is null).SelectMany(topic => topic.Partitions.Select((partition, number) => (topic, number, partition)));
-        await Crowd.ForEachAsync(parts, async (part, end) =>
+        await BoundedParallel.ForEachAsync(parts, async (part, end) =>
         {
             var path = folder.FolderOf(part.topic, part.number);
-            var torn = await PartitionInventory.TakeAsync(path, part.partition, isThorough: false, Tell, end);
-            PartitionInventory.Cut(path, part.partition);
-            if (torn > 0) Tell($"{part.topic.Name}-{part.number}: cut off {Words.Size(torn)} that an interrupted backup had half written");
+            var torn = await PartitionInventory.TakeAsync(path, part.partition, isThorough: false, Report, end);
+            PartitionInventory.Truncate(path, part.partition);
+            if (torn > 0) Report($"{part.topic.Name}-{part.number}: cut off {Words.Size(torn)} that an interrupted backup had half written");
         }, cancellationToken);
     }
 
     /// <summary>Comes before the records, because the broker soon stops serving what has become due.</summary>
-    private async Task<List<DelayedBatches>> CopyDelayedAsync(Part[] parts, CancellationToken cancellationToken)
+    private async Task<List<DelayedBatches>> CopyDelayedAsync(PartitionCopy[] parts, CancellationToken cancellationToken)
     {
         var copies = parts.Where(part => part.Source.ServesDelayed)
             .Select(part => (Batches: new DelayedBatches(folder, part.Topic, part.Number), part.End)).ToList();
-        await Crowd.ForEachAsync(copies, (copy, end) => copy.Batches.CopyAsync(admin, copy.End, end), cancellationToken);
+        await BoundedParallel.ForEachAsync(copies, (copy, end) => copy.Batches.CopyAsync(admin, copy.End, end), cancellationToken);
         var isDenied = copies.Exists(copy => copy.Batches.IsDenied);
         if (isDenied)
         {
-            Tell("pending delayed records are not backed up: that needs DescribeConfigs on the cluster");
+            Report("pending delayed records are not backed up: that needs DescribeConfigs on the cluster");
         }
 
         HasDelayed = copies.Count == parts.Length && !isDenied;
         return copies.ConvertAll(copy => copy.Batches);
     }
 
-    private async Task CopyAsync(Part[] parts, CancellationToken cancellationToken)
+    private async Task CopyAsync(PartitionCopy[] parts, CancellationToken cancellationToken)
     {
-        foreach (var part in parts.Where(part => part.Start > part.Has.End))
+        foreach (var part in parts.Where(part => part.Start > part.Stored.End))
         {
-            TellDeleted(part, part.Has.End, part.Start);
-            part.Has.End = part.Start;
-            Keep(part);
+            ReportDeleted(part, part.Stored.End, part.Start);
+            part.Stored.End = part.Start;
+            Checkpoint(part);
         }
 
-        var records = parts.Sum(part => part.End - part.Has.End);
-        Tell($"backing up {Words.Count(parts.Select(part => part.Topic).Distinct().Count(), "topic")} with {Words.Count(parts.Length, "partition")} into '{folder.Path}': {Words.Count(records, "record")} to copy");
+        var records = parts.Sum(part => part.End - part.Stored.End);
+        Report($"backing up {Words.Count(parts.Select(part => part.Topic).Distinct().Count(), "topic")} with {Words.Count(parts.Length, "partition")} into '{folder.Path}': {Words.Count(records, "record")} to copy");
         Progress = new CopyProgress(io, records);
         try
         {
-            await Crowd.ForEachAsync(parts.Where(part => part.IsAnew || part.End > part.Has.End), (part, end) => part.IsAnew ? CopyAnewAsync(part, end) : CopyAsync(part, end), cancellationToken);
+            await BoundedParallel.ForEachAsync(parts.Where(part => part.IsFullCopy || part.End > part.Stored.End), (part, end) => part.IsFullCopy ? RecopyAsync(part, end) : CopyAsync(part, end), cancellationToken);
         }
         finally
         {
@@ -182,53 +182,53 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         }
     }
 
-    private async Task CopyAnewAsync(Part part, CancellationToken cancellationToken)
+    private async Task RecopyAsync(PartitionCopy part, CancellationToken cancellationToken)
     {
-        var path = folder.FolderOf(part.Topic, part.Number, part.Has.Copies);
+        var path = folder.FolderOf(part.Topic, part.Number, part.Stored.Copies);
         var began = io.Clock.GetTimestamp();
         try
         {
             if (!await CopyAsync(part, cancellationToken)) return;
-            await PartitionInventory.TakeAsync(path, part.Has, isThorough: true, Tell, cancellationToken);
+            await PartitionInventory.TakeAsync(path, part.Stored, isThorough: true, Report, cancellationToken);
             if (io.Clock.GetElapsedTime(began).TotalMilliseconds > part.Source.TombstonesKeptMs)
             {
-                Tell($"warning: {part.Name} took longer to copy than tombstones are retained: deleted keys may remain in the backup; set delete.retention.ms higher, and repeat the command after the next record");
+                Report($"warning: {part.Name} took longer to copy than tombstones are retained: deleted keys may remain in the backup; set delete.retention.ms higher, and repeat the command after the next record");
             }
 
             lock (_gate)
             {
                 _replaced.Add(folder.FolderOf(part.Topic, part.Number));
-                Keep(part);
+                Checkpoint(part);
             }
         }
-        catch (DamagedBackupException wrong)
+        catch (DamagedBackupException damage)
         {
-            throw new BackupException($"the new copy of {part.Name} failed verification, so the previous copy is kept: check the disk of '{folder.Path}', and repeat the command ({wrong.Message})", wrong);
+            throw new BackupException($"the new copy of {part.Name} failed verification, so the previous copy is kept: check the disk of '{folder.Path}', and repeat the command ({damage.Message})", damage);
         }
         finally
         {
-            if (part.Topic.Partitions[part.Number].Copies != part.Has.Copies) PartitionInventory.Delete(path);
+            if (part.Topic.Partitions[part.Number].Copies != part.Stored.Copies) PartitionInventory.Delete(path);
         }
     }
 
     /// <returns>False if the topic was deleted or may not be read.</returns>
-    private async Task<bool> CopyAsync(Part part, CancellationToken cancellationToken)
+    private async Task<bool> CopyAsync(PartitionCopy part, CancellationToken cancellationToken)
     {
-        using var writer = new PartitionWriter(folder.FolderOf(part.Topic, part.Number, part.Has.Copies), part.Has, fileBytesMax);
+        using var writer = new PartitionWriter(folder.FolderOf(part.Topic, part.Number, part.Stored.Copies), part.Stored, fileBytesMax);
         try
         {
             var batches = new PartitionBatches(admin, part.Name);
-            var reading = ReadAsync(batches, part, part.Has.End, cancellationToken);
-            while (part.Has.End < part.End)
+            var reading = ReadAsync(batches, part, part.Stored.End, cancellationToken);
+            while (part.Stored.End < part.End)
             {
                 var slice = await reading;
                 if (slice.Next.Value < part.End) reading = ReadAsync(batches, part, slice.Next.Value, cancellationToken);    // overlaps with the write
                 var (records, bytes) = await writer.WriteAsync(slice.Pieces, part.End, cancellationToken);
-                part.Has.End = Math.Min(part.End, slice.Next.Value);
+                part.Stored.End = Math.Min(part.End, slice.Next.Value);
                 Progress.Add(records, bytes);
-                if (part.IsAnew || !IsSaveDue) continue;
+                if (part.IsFullCopy || !IsSaveDue) continue;
                 await writer.CompleteAsync();
-                Keep(part);
+                Checkpoint(part);
             }
 
             return true;
@@ -241,20 +241,20 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         catch (UnknownTopicOrPartitionException)
         {
             if ((await admin.ListTopicsAsync(ct: cancellationToken)).Any(topic => topic.Name == part.Topic.Name && topic.Id == part.Topic.Id)) throw;
-            Tell($"{part.Name} was deleted while it was copied: the folder has what came before");
+            Report($"{part.Name} was deleted while it was copied: the folder has what came before");
             return false;
         }
         finally
         {
             await writer.CompleteAsync();
-            if (!part.IsAnew) Keep(part);
+            if (!part.IsFullCopy) Checkpoint(part);
         }
     }
 
     /// <summary>Reads batches from an offset, skipping deleted records. The slice is empty if all records up to the end were deleted.</summary>
-    private async Task<BatchSlice> ReadAsync(PartitionBatches batches, Part part, long from, CancellationToken cancellationToken)
+    private async Task<BatchSlice> ReadAsync(PartitionBatches batches, PartitionCopy part, long from, CancellationToken cancellationToken)
     {
-        for (var again = new Backoff(io.Clock, patience); from < part.End;)
+        for (var backoff = new Backoff(io.Clock, timeout); from < part.End;)
         {
             try
             {
@@ -266,13 +266,13 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
                 var start = (await admin.OffsetsAsync([part.Name], OffsetSpec.Earliest, ct: cancellationToken))[part.Name].Offset.Value;
                 if (start > from)
                 {
-                    TellDeleted(part, from, start);
+                    ReportDeleted(part, from, start);
                     from = start;
                     continue;
                 }
             }
 
-            if (!await again.WaitAsync(cancellationToken))
+            if (!await backoff.WaitAsync(cancellationToken))
             {
                 throw new BackupException($"{part.Name} had records up to offset {part.End} when the backup began, and has none at {from} now: look at the broker's log, and repeat the command, which resumes there");
             }
@@ -281,15 +281,15 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         return new BatchSlice([], new Offset(from));
     }
 
-    private void TellDeleted(Part part, long from, long to) =>
-        Tell($"{part.Name}: offsets {from} to {to - 1} are not in the backup: the cluster deleted them before they were copied");
+    private void ReportDeleted(PartitionCopy part, long from, long to) =>
+        Report($"{part.Name}: offsets {from} to {to - 1} are not in the backup: the cluster deleted them before they were copied");
 
     /// <summary>Records the durable progress in the catalog, and saves it periodically. After a kill, newer data is rescanned.</summary>
-    private void Keep(Part part)
+    private void Checkpoint(PartitionCopy part)
     {
         lock (_gate)
         {
-            part.Topic.Partitions[part.Number] = part.Has.Copy();
+            part.Topic.Partitions[part.Number] = part.Stored.Copy();
             if (IsSaveDue) Save();
         }
     }
@@ -303,17 +303,17 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         _replaced.Clear();
     }
 
-    private void Tell(string line) => Progress.Tell(line);
+    private void Report(string line) => Progress.Report(line);
 
     /// <summary>A partition to copy, with its offset range when the backup began.</summary>
-    private sealed class Part
+    private sealed class PartitionCopy
     {
-        public Part(BackedUpTopic topic, int number, SourceTopic source)
+        public PartitionCopy(BackedUpTopic topic, int number, SourceTopic source)
         {
             (Topic, Number, Source, Name, (Start, End)) = (topic, number, source, new TopicPartition(topic.Name, number), source.Partitions[number]);
             var had = topic.Partitions[number];
-            IsAnew = had.IsCompacted ? had.End != End : source.IsCompacted;
-            Has = IsAnew ? new BackedUpPartition { End = Start, Copies = had.Copies + 1, IsCompacted = source.IsCompacted } : had.Copy();
+            IsFullCopy = had.IsCompacted ? had.End != End : source.IsCompacted;
+            Stored = IsFullCopy ? new BackedUpPartition { End = Start, Copies = had.Copies + 1, IsCompacted = source.IsCompacted } : had.Copy();
         }
 
         public BackedUpTopic Topic { get; }
@@ -329,9 +329,9 @@ internal sealed class BackupRun(BrokerAdmin admin, BackupFolder folder, BackupIo
         public long End { get; }
 
         /// <summary>The partition is recopied in full into a new folder, which enters the catalog only when it is complete.</summary>
-        public bool IsAnew { get; }
+        public bool IsFullCopy { get; }
 
         /// <summary>What the folder holds of the partition. It may be ahead of the catalog.</summary>
-        public BackedUpPartition Has { get; }
+        public BackedUpPartition Stored { get; }
     }
 }

@@ -44,10 +44,10 @@ internal sealed class BatchFileReader : IDisposable
                 return true;
             }
 
-            var there = _end - _start;
-            if (Error == BatchError.Incomplete && Position + Wanted() <= _length)
+            var buffered = _end - _start;
+            if (Error == BatchError.Incomplete && Position + BytesNeeded() <= _length)
             {
-                await ReadAsync(there, cancellationToken);
+                await ReadAsync(buffered, cancellationToken);
                 Error = BatchError.None;
             }
         }
@@ -63,16 +63,16 @@ internal sealed class BatchFileReader : IDisposable
     }
 
     /// <summary>The size of the next batch, or of a header if that is not buffered yet.</summary>
-    private int Wanted() => BatchView.ReadHeader(_buffer.AsSpan(_start.._end), int.MaxValue, out var batch) == BatchError.None ? batch.SizeInBytes : BatchView.HeaderBytes;
+    private int BytesNeeded() => BatchView.ReadHeader(_buffer.AsSpan(_start.._end), int.MaxValue, out var batch) == BatchError.None ? batch.SizeInBytes : BatchView.HeaderBytes;
 
-    private async ValueTask ReadAsync(int there, CancellationToken cancellationToken)
+    private async ValueTask ReadAsync(int buffered, CancellationToken cancellationToken)
     {
-        var wanted = Wanted();
+        var wanted = BytesNeeded();
         var old = _buffer;
         if (wanted > old.Length) _buffer = ArrayPool<byte>.Shared.Rent(wanted);
-        old.AsSpan(_start, there).CopyTo(_buffer);
+        old.AsSpan(_start, buffered).CopyTo(_buffer);
         if (old != _buffer) ArrayPool<byte>.Shared.Return(old);
-        (_start, _end) = (0, there);
+        (_start, _end) = (0, buffered);
         while (_end < wanted)
         {
             var count = await _file.ReadAsync(_buffer.AsMemory(_end), cancellationToken);

@@ -4,8 +4,8 @@ using ActorBroker.Messages;
 namespace ActorBroker.Backup;
 
 /// <summary>Updates a catalog from the cluster's metadata before records are copied. A deleted or recreated topic keeps its entry and its folder.</summary>
-/// <param name="tell">Receives notices for the user, one line each.</param>
-internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, Action<string> tell)
+/// <param name="report">Receives notices for the user, one line each.</param>
+internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, Action<string> report)
 {
     /// <summary>Topics and groups that are left unchanged.</summary>
     public HiddenNames Hidden { get; init; } = new(new HashSet<string>(), new HashSet<string>());
@@ -18,7 +18,7 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
     {
         foreach (var lost in catalog.Topics.Where(topic => topic.Gone is null && !cluster.Names.Contains(topic.Name) && !Hidden.Topics.Contains(topic.Name)).ToArray())
         {
-            Leave(lost, $"topic {lost.Name} is gone from the cluster");
+            Retire(lost, $"topic {lost.Name} is gone from the cluster");
         }
 
         return [.. cluster.Topics.Select(source => (source, EntryOf(source)))];
@@ -28,24 +28,24 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
     public bool IsShorter(SourceCluster cluster) => cluster.Topics.Any(source => LiveEntry(source.Name) is { } entry && entry.Id == source.Id && Shorter(entry, source) is not null);
 
     /// <summary>Stores the committed offsets for the copied topics. Those for other topics are unchanged.</summary>
-    public void Groups(IReadOnlyDictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>> positions, IReadOnlyCollection<BackedUpTopic> copied, NameFilter chosen)
+    public void Groups(IReadOnlyDictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>> offsets, IReadOnlyCollection<BackedUpTopic> copied, NameFilter chosen)
     {
         var folders = copied.ToDictionary(topic => topic.Name, topic => topic.Folder, StringComparer.Ordinal);
         var kept = catalog.Topics.Select(topic => topic.Folder).Except(copied.Select(topic => topic.Folder)).ToHashSet(StringComparer.Ordinal);
         var groups = new SortedDictionary<string, BackedUpGroup>(StringComparer.Ordinal);
         foreach (var old in catalog.Groups)
         {
-            groups[old.Name] = chosen.Takes(old.Name) && !Hidden.Groups.Contains(old.Name)
+            groups[old.Name] = chosen.Matches(old.Name) && !Hidden.Groups.Contains(old.Name)
                 ? new BackedUpGroup(old.Name, new(old.Positions.Where(topic => kept.Contains(topic.Key)).ToDictionary()))
                 : old;
         }
 
-        foreach (var (name, found) in positions)
+        foreach (var (name, found) in offsets)
         {
             if (!groups.TryGetValue(name, out var group)) groups[name] = group = new BackedUpGroup(name, []);
             foreach (var topic in found.Where(each => folders.ContainsKey(each.Key.Topic)).GroupBy(each => each.Key.Topic, StringComparer.Ordinal))
             {
-                group.Positions[folders[topic.Key]] = new(topic.ToDictionary(each => each.Key.Partition, each => new BackedUpPosition(each.Value.Offset.Value, each.Value.Metadata)));
+                group.Positions[folders[topic.Key]] = new(topic.ToDictionary(each => each.Key.Partition, each => new BackedUpOffset(each.Value.Offset.Value, each.Value.Metadata)));
             }
         }
 
@@ -55,7 +55,7 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
     private BackedUpTopic? LiveEntry(string name) => catalog.Topics.Find(topic => topic.Gone is null && topic.Name == name);
 
     /// <summary>Revives the entry of a topic that was only missing from a broker's metadata at an earlier backup.</summary>
-    private BackedUpTopic? Returned(SourceTopic source)
+    private BackedUpTopic? Revive(SourceTopic source)
     {
         var entry = catalog.Topics.FindLast(topic => topic.Name == source.Name && topic.Id == source.Id && source.Id != Guid.Empty);
         if (entry is null || Shorter(entry, source) is not null) return null;
@@ -65,15 +65,15 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
 
     private BackedUpTopic EntryOf(SourceTopic source)
     {
-        var entry = LiveEntry(source.Name) ?? Returned(source);
+        var entry = LiveEntry(source.Name) ?? Revive(source);
         if (entry is not null && entry.Id != source.Id)
         {
-            Leave(entry, $"topic {source.Name} was deleted and recreated since the last backup");
+            Retire(entry, $"topic {source.Name} was deleted and recreated since the last backup");
             entry = null;
         }
         else if (entry is not null && Shorter(entry, source) is { } partition)
         {
-            Leave(entry, $"{source.Name}-{partition} ends at {source.Partitions[partition].End} in the cluster, but previously ended at {entry.Partitions[partition].End}: it has lost records");
+            Retire(entry, $"{source.Name}-{partition} ends at {source.Partitions[partition].End} in the cluster, but previously ended at {entry.Partitions[partition].End}: it has lost records");
             entry = null;
         }
 
@@ -101,10 +101,10 @@ internal sealed class CatalogUpdate(BackupCatalog catalog, DateTimeOffset now, A
         return null;
     }
 
-    private void Leave(BackedUpTopic entry, string why)
+    private void Retire(BackedUpTopic entry, string why)
     {
         entry.Gone = now;
-        tell(IsPruned(entry) ? why : $"{why}: its earlier backup is kept as {entry.Folder}, and is restored only with --topics {entry.Folder}");
+        report(IsPruned(entry) ? why : $"{why}: its earlier backup is kept as {entry.Folder}, and is restored only with --topics {entry.Folder}");
     }
 
     private string NewFolder(string name) => $"{name}@{1 + catalog.Topics.Where(topic => topic.Name == name).Select(topic => int.Parse(topic.Folder.AsSpan(name.Length + 1))).DefaultIfEmpty().Max()}";

@@ -32,7 +32,7 @@ internal sealed class CopyProgress(BackupIo io, long recordsTotal) : IDisposable
     }
 
     /// <summary>Writes a message without overwriting the progress line.</summary>
-    public void Tell(string line)
+    public void Report(string line)
     {
         lock (_gate)
         {

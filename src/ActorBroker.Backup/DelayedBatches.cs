@@ -78,7 +78,7 @@ internal sealed class DelayedBatches(BackupFolder folder, BackedUpTopic topic, i
             await (file is null ? Task.CompletedTask : path.CommitAsync(file));
             _copy = copy;
         }
-        catch (BrokerException denied) when (Refusal.Parse(denied.Reason)?.Code == ErrorCode.ClusterAuthorizationFailed)
+        catch (BrokerException denied) when (KafkaErrors.Parse(denied.Reason)?.Code == ErrorCode.ClusterAuthorizationFailed)
         {
             // An earlier backup's file must go: a restore would deliver again what was released since then.
             (IsDenied, _copy) = (true, new BackedUpFile { From = copy.From });
@@ -107,7 +107,7 @@ internal sealed class DelayedBatches(BackupFolder folder, BackedUpTopic topic, i
     }
 
     /// <summary>Deletes the files that the saved catalog does not name.</summary>
-    public void DeleteReplaced() => PartitionInventory.Cut(_path, Stored);
+    public void DeleteReplaced() => PartitionInventory.Truncate(_path, Stored);
 
     private bool IsNeeded(BatchView batch, long end)
     {

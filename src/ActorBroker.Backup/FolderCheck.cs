@@ -9,12 +9,12 @@ internal static class FolderCheck
         var parts = folder.Catalog!.Topics.SelectMany(topic => topic.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic, number), Partition: partition))).ToArray();
         using var progress = new CopyProgress(io, parts.Sum(part => part.Partition.Records));
         var damage = new List<string>();
-        await Crowd.ForEachAsync(parts, async (part, end) =>
+        await BoundedParallel.ForEachAsync(parts, async (part, end) =>
         {
             try
             {
-                var torn = await PartitionInventory.TakeAsync(part.Folder, part.Partition, isThorough: true, progress.Tell, end);
-                if (torn > 0) progress.Tell($"'{part.Folder}' ends with {Words.Size(torn)} that an interrupted backup had half written: the next one cuts them off");
+                var torn = await PartitionInventory.TakeAsync(part.Folder, part.Partition, isThorough: true, progress.Report, end);
+                if (torn > 0) progress.Report($"'{part.Folder}' ends with {Words.Size(torn)} that an interrupted backup had half written: the next one cuts them off");
                 progress.Add(part.Partition.Records, part.Partition.Bytes);
             }
             catch (DamagedBackupException wrong)

@@ -15,7 +15,7 @@ internal sealed record HiddenNames(IReadOnlySet<string> Topics, IReadOnlySet<str
             if (await admin.DescribeTopicsAsync([topic.Name], ct: cancellationToken).IsNotAllowedAsync()) hiddenTopics.Add(topic.Name);
         }
 
-        foreach (var group in catalog.Groups.Where(group => groups.Takes(group.Name) && !source.Groups.ContainsKey(group.Name)))
+        foreach (var group in catalog.Groups.Where(group => groups.Matches(group.Name) && !source.Groups.ContainsKey(group.Name)))
         {
             if (await admin.GroupOffsetsAsync(group.Name, ct: cancellationToken).IsNotAllowedAsync()) hiddenGroups.Add(group.Name);
         }

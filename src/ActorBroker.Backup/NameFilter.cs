@@ -11,19 +11,19 @@ internal sealed class NameFilter(string option, string? list)
 
     public bool IsNone => _patterns is [];
 
-    public bool Takes(string name) => _patterns is null || Array.Exists(_patterns, pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
+    public bool Matches(string name) => _patterns is null || Array.Exists(_patterns, pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
     /// <summary>Whether the list contains this exact name, not just a matching pattern.</summary>
-    public bool Names(string name) => _patterns?.Contains(name, StringComparer.Ordinal) == true;
+    public bool ContainsExactly(string name) => _patterns?.Contains(name, StringComparer.Ordinal) == true;
 
     /// <summary>Whether a pattern that does not begin with <c>*</c> matches the name.</summary>
-    public bool AsksFor(string name) => Array.Exists(_patterns ?? [], pattern => pattern[0] != '*' && FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
+    public bool MatchesExplicitly(string name) => Array.Exists(_patterns ?? [], pattern => pattern[0] != '*' && FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
     /// <summary>Selects the matching items. Every pattern must match at least one name.</summary>
     /// <param name="what">Describes the items in the error message, such as "topic of the cluster".</param>
     /// <param name="others">Further names that a pattern may match.</param>
     /// <exception cref="BackupException">A pattern matches nothing.</exception>
-    public IReadOnlyList<T> Among<T>(IEnumerable<T> items, Func<T, string> nameOf, string what, IEnumerable<string>? others = null)
+    public IReadOnlyList<T> SelectFrom<T>(IEnumerable<T> items, Func<T, string> nameOf, string what, IEnumerable<string>? others = null)
     {
         T[] all = [.. items];
         var names = all.Select(nameOf).Concat(others ?? []);
@@ -36,6 +36,6 @@ internal sealed class NameFilter(string option, string? list)
             throw new BackupException($"{option} '{wrong}' is no {what}: there {existing}");
         }
 
-        return [.. all.Where(item => Takes(nameOf(item)))];
+        return [.. all.Where(item => Matches(nameOf(item)))];
     }
 }

@@ -14,13 +14,13 @@ internal static class PartitionInventory
     /// <summary>Brings <paramref name="partition"/> up to date with the files.</summary>
     /// <param name="folder">The partition's folder, which need not exist.</param>
     /// <param name="isThorough">Verifies every batch and checksum. Otherwise only data that is not in the catalog is read.</param>
-    /// <param name="tell">Receives a notice for each file that is not part of the backup.</param>
+    /// <param name="report">Receives a notice for each file that is not part of the backup.</param>
     /// <returns>The number of bytes after the last whole batch: the torn write of an interrupted backup.</returns>
     /// <exception cref="DamagedBackupException">Data in the catalog is missing or has changed.</exception>
     public static async Task<long> TakeAsync(
-        BackupPath folder, BackedUpPartition partition, bool isThorough, Action<string> tell, CancellationToken cancellationToken)
+        BackupPath folder, BackedUpPartition partition, bool isThorough, Action<string> report, CancellationToken cancellationToken)
     {
-        foreach (var path in Files(folder).Where(path => StartOf(path) is null)) tell($"'{path}' is not part of the backup, and is left as it is");
+        foreach (var path in Files(folder).Where(path => StartOf(path) is null)) report($"'{path}' is not part of the backup, and is left as it is");
         var known = partition.Files.ToDictionary(file => file.From);
         var first = partition.Files is [var oldest, ..] ? oldest.From : 0;
         var isNewest = known.Count == 0;
@@ -32,7 +32,7 @@ internal static class PartitionInventory
             if (!isNewest && file is null) throw Damaged(path, 0, "it is an unexpected file between the backup's files");
             if (file is null) partition.Files.Add(file = new BackedUpFile { From = from });
             if (torn > 0) torn += path.Length ?? 0;    // follows a torn write
-            else torn = await LookAsync(path, partition, file, isThorough, cancellationToken);
+            else torn = await ScanAsync(path, partition, file, isThorough, cancellationToken);
             if (torn > 0 && !isNewest) throw Damaged(path, file.Bytes, "it has unexpected trailing data");
         }
 
@@ -42,7 +42,7 @@ internal static class PartitionInventory
     }
 
     /// <summary>Truncates each file after its last whole batch, and deletes files without one.</summary>
-    public static void Cut(BackupPath folder, BackedUpPartition partition)
+    public static void Truncate(BackupPath folder, BackedUpPartition partition)
     {
         foreach (var from in Starts(folder).ToArray())
         {
@@ -75,7 +75,7 @@ internal static class PartitionInventory
         long.TryParse(Path.GetFileNameWithoutExtension(path.Name), NumberStyles.None, CultureInfo.InvariantCulture, out var from)
             && path.Name == FileName(from) ? from : null;
 
-    private static async Task<long> LookAsync(
+    private static async Task<long> ScanAsync(
         BackupPath path, BackedUpPartition partition, BackedUpFile file, bool isThorough, CancellationToken cancellationToken)
     {
         var length = path.Length ?? 0;

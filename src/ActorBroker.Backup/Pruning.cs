@@ -6,7 +6,7 @@ internal static class Pruning
     /// <summary>Deletes files that lie entirely before the log start, and deleted topics. The backup of an existing topic that lost records is kept.</summary>
     /// <param name="topics">The topics to prune.</param>
     /// <param name="copied">The topics of the last backup, with their state in the cluster.</param>
-    public static void Prune(BackupFolder folder, NameFilter topics, IReadOnlyList<(BackedUpTopic Entry, SourceTopic Source)> copied, Action<string> tell)
+    public static void Prune(BackupFolder folder, NameFilter topics, IReadOnlyList<(BackedUpTopic Entry, SourceTopic Source)> copied, Action<string> report)
     {
         var catalog = folder.Catalog!;
         List<BackupPath> files = [];
@@ -22,7 +22,7 @@ internal static class Pruning
             }
         }
 
-        BackedUpTopic[] gone = [.. catalog.Topics.Where(topic => Takes(topic, topics, copied.Select(now => now.Source)))];
+        BackedUpTopic[] gone = [.. catalog.Topics.Where(topic => IsPruned(topic, topics, copied.Select(now => now.Source)))];
         catalog.Topics.RemoveAll(gone.Contains);
         foreach (var group in catalog.Groups)
         {
@@ -34,14 +34,14 @@ internal static class Pruning
         folder.Save();    // first: a catalog that refers to deleted files counts as damaged
         files.ForEach(file => file.Delete());
         Array.ForEach(gone, topic => folder.FolderOf(topic).Delete());
-        if (files.Count > 0) tell($"deleted from the backup: {Words.Count(files.Count, "file")} of records that the cluster no longer has");
-        foreach (var topic in gone) tell($"deleted from the backup: topic {topic.Folder}, which the cluster no longer has");
+        if (files.Count > 0) report($"deleted from the backup: {Words.Count(files.Count, "file")} of records that the cluster no longer has");
+        foreach (var topic in gone) report($"deleted from the backup: topic {topic.Folder}, which the cluster no longer has");
     }
 
     /// <summary>Whether a topic is pruned entirely.</summary>
     /// <param name="present">The selected topics that exist in the cluster.</param>
-    public static bool Takes(BackedUpTopic topic, NameFilter chosen, IEnumerable<SourceTopic> present) =>
-        topic.Gone is not null && chosen.Takes(topic.Name) && !present.Any(now => (now.Name, now.Id) == (topic.Name, topic.Id));
+    public static bool IsPruned(BackedUpTopic topic, NameFilter chosen, IEnumerable<SourceTopic> present) =>
+        topic.Gone is not null && chosen.Matches(topic.Name) && !present.Any(now => (now.Name, now.Id) == (topic.Name, topic.Id));
 
     /// <summary>How many files end before an offset.</summary>
     public static int CountBefore(BackedUpPartition partition, long start)

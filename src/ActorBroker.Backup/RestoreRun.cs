@@ -8,7 +8,7 @@ namespace ActorBroker.Backup;
 /// <summary>One restore: writes a backup into topics that do not exist yet, or resumes an interrupted restore.</summary>
 /// <param name="admin">Retries while brokers are briefly unavailable.</param>
 /// <param name="folder">Locked for writing, because the restore's state is kept there.</param>
-internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupIo io, RestoreChoice choice)
+internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupIo io, RestoreOptions choice)
 {
     private RestoreState _state = null!;
     private BackupPath _statePath = "";
@@ -22,7 +22,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
     {
         var cluster = await admin.DescribeClusterAsync(ct: cancellationToken);
         var (chosen, groups) = (choice.TopicsOf(folder.Catalog!), choice.GroupsOf(folder.Catalog!));
-        chosen = await WithoutAuditLogAsync(WithoutHeldBack(chosen), cluster, cancellationToken);
+        chosen = await WithoutAuditLogAsync(WithoutExcluded(chosen), cluster, cancellationToken);
         await TakeInventoryAsync(chosen, cancellationToken);
         _statePath = folder.StateOf(cluster.ClusterId);
         _state = CheckedJson.Read(_statePath, BackupJson.Default.RestoreState) ?? await NewStateAsync(cluster.ClusterId, cancellationToken);
@@ -39,13 +39,13 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         {
             try
             {
-                await security.RestoreAsync(admin, Tell, cancellationToken);
+                await security.RestoreAsync(admin, Report, cancellationToken);
                 _state.HasSecurity = true;
                 Save();
             }
             catch (BrokerException refused) when (!refused.IsRetriable)
             {
-                Tell($"warning: users, ACLs and quotas are NOT restored: {refused.Message}; repeat the command as an administrator");
+                Report($"warning: users, ACLs and quotas are NOT restored: {refused.Message}; repeat the command as an administrator");
             }
         }
 
@@ -60,17 +60,17 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         try
         {
             foreach (var topic in topics.Where(topic => topic.Existing is null)) await PrepareAsync(topic, cancellationToken);
-            await TellPlanAsync(topics, cancellationToken);
+            await ReportPlanAsync(topics, cancellationToken);
             await CreateAsync(topics, cancellationToken);
             await WriteAsync(topics, cancellationToken);
         }
-        catch (BackupException wrong) when (topics.Any(topic => _state.Topics.Contains(topic.State)))
+        catch (BackupException failure) when (topics.Any(topic => _state.Topics.Contains(topic.State)))
         {
             var begun = topics.Select(topic => topic.State).Where(_state.Topics.Contains).Select(topic => topic.Name);
-            throw new BackupException($"{wrong.Message}. Unfinished in the cluster: {Names([.. begun])}: repeat the command when that is fixed, or delete them", wrong);
+            throw new BackupException($"{failure.Message}. Unfinished in the cluster: {Names([.. begun])}: repeat the command when that is fixed, or delete them", failure);
         }
 
-        var count = await new RestoredPositions(admin, groups).SetAsync(topics, cancellationToken);
+        var count = await new RestoredOffsets(admin, groups).SetAsync(topics, cancellationToken);
         foreach (var topic in topics) topic.State.IsWritten = true;
         Save();    // before retention is set: the next run would treat deleted records as missing
         foreach (var topic in topics.Where(topic => topic.State.KeepsOffsets)) await topic.OpenAsync(admin, cancellationToken);
@@ -79,27 +79,27 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
     }
 
     /// <returns>The topics in the order of their creation.</returns>
-    private IReadOnlyList<BackedUpTopic> WithoutHeldBack(IReadOnlyList<BackedUpTopic> chosen)
+    private IReadOnlyList<BackedUpTopic> WithoutExcluded(IReadOnlyList<BackedUpTopic> chosen)
     {
-        if (chosen.Any(choice.HoldsBack))
+        if (chosen.Any(choice.IsExcludedByDefault))
         {
-            Tell(choice.Prefix.Length > 0
+            Report(choice.Prefix.Length > 0
                 ? "connectors and schemas are not restored under a prefix, where their ACLs do not protect them, unless --topics names their topics"
-                : $"connectors are not restored, as they would start at once: when the old ones have stopped, restore them with --topics '{OwnNames.ConnectPrefix}*'");
+                : $"connectors are not restored, as they would start at once: when the old ones have stopped, restore them with --topics '{InternalNames.ConnectPrefix}*'");
         }
 
-        return [.. chosen.Where(topic => !choice.HoldsBack(topic)).OrderBy(topic => NodesTopics.StartsConnectors(topic.Name))];
+        return [.. chosen.Where(topic => !choice.IsExcludedByDefault(topic)).OrderBy(topic => ConnectorTopicNames.StartsConnectors(topic.Name))];
     }
 
     /// <summary>A cluster with an audit log creates that topic at the first authentication, and recreates it when it is deleted.</summary>
     private async Task<IReadOnlyList<BackedUpTopic>> WithoutAuditLogAsync(IReadOnlyList<BackedUpTopic> chosen, ClusterDescription cluster, CancellationToken cancellationToken)
     {
-        var nodes = await admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken).OrNothingAsync();
+        var nodes = await admin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: cancellationToken).OrNullAsync();
         var name = nodes?.Values.SelectMany(settings => settings).FirstOrDefault(setting => setting.Name == "audit.topic")?.Value;
-        var logs = chosen.Where(topic => name is [_, ..] && (choice.NameOf(topic) == name || choice.NameOf(topic) == OwnNames.Audit)).ToArray();
+        var logs = chosen.Where(topic => name is [_, ..] && (choice.NameOf(topic) == name || choice.NameOf(topic) == InternalNames.Audit)).ToArray();
         foreach (var log in logs)
         {
-            Tell($"{log.Label} is not restored, as this cluster writes its own audit log to {name}: --topics {log.Label} --prefix old- puts it beside that");
+            Report($"{log.Label} is not restored, as this cluster writes its own audit log to {name}: --topics {log.Label} --prefix old- puts it beside that");
         }
 
         return [.. chosen.Except(logs)];
@@ -115,14 +115,14 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
     /// <exception cref="BackupException">A topic of the same name exists, and no restore created it.</exception>
     private async Task<IReadOnlyList<RestoreTopic>> OpenAsync(IReadOnlyList<BackedUpTopic> chosen, ClusterDescription cluster, CancellationToken cancellationToken)
     {
-        var there = (await admin.ListTopicsAsync(withInternal: true, ct: cancellationToken)).ToDictionary(topic => topic.Name, StringComparer.Ordinal);
+        var present = (await admin.ListTopicsAsync(withInternal: true, ct: cancellationToken)).ToDictionary(topic => topic.Name, StringComparer.Ordinal);
         List<RestoreTopic> topics = [];
         List<string> taken = [], done = [];
         foreach (var entry in chosen)
         {
             var name = choice.NameOf(entry);
             var begun = _state.Topics.Find(topic => topic.Name == name);
-            if (!there.TryGetValue(name, out var existing))
+            if (!present.TryGetValue(name, out var existing))
             {
                 _state.Topics.RemoveAll(topic => topic.Name == name);    // deleted since the last run: start again
                 begun = null;
@@ -143,47 +143,47 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
             throw new BackupException($"the cluster has {Words.Count(taken.Count, "topic")} of such a name already: {Names(taken)}: nothing was written; delete {(taken.Count == 1 ? "it" : "them")}, choose others with --topics, or give the restored ones new names with --prefix");
         }
 
-        if (topics.Find(topic => !topic.State.IsWritten && !topic.State.GoesOnWith(topic.Entry)) is { } cut)
+        if (topics.Find(topic => !topic.State.IsWritten && !topic.State.TryResumeWith(topic.Entry)) is { } cut)
         {
             throw new BackupException($"the backup of {cut.Entry.Name} has lost its oldest records, or was copied again, since its restore began: delete topic {cut.State.Name}, and repeat the command");
         }
 
-        RequirePartners(topics, [.. there.Keys, .. topics.Select(topic => topic.State.Name)]);
-        if (done.Count > 0) Tell($"restored before, and left as {(done.Count == 1 ? "it is" : "they are")}: {Names(done)}");
+        RequireDeadLetterTopics(topics, [.. present.Keys, .. topics.Select(topic => topic.State.Name)]);
+        if (done.Count > 0) Report($"restored before, and left as {(done.Count == 1 ? "it is" : "they are")}: {Names(done)}");
         return topics;
     }
 
     /// <summary>Checks early that each retry topic has its dead-letter topic. The cluster would object only at the end, when the settings are applied.</summary>
-    private static void RequirePartners(IEnumerable<RestoreTopic> topics, HashSet<string> names)
+    private static void RequireDeadLetterTopics(IEnumerable<RestoreTopic> topics, HashSet<string> names)
     {
-        foreach (var topic in topics.Where(topic => topic.Settings.Own.ContainsKey(DeliverySettingNames.RetryDelays)))
+        foreach (var topic in topics.Where(topic => topic.Settings.Final.ContainsKey(DeliverySettingNames.RetryDelays)))
         {
-            if (RetryTopics.GroupOf(topic.State.Name) is { } group && RetryTopics.DeadLettersOf(group) is var letters && !names.Contains(letters))
+            if (RetryTopics.GroupOf(topic.State.Name) is { } group && RetryTopics.DeadLettersOf(group) is var deadLetters && !names.Contains(deadLetters))
             {
-                throw new BackupException($"nothing was written: {topic.State.Name} is a retry topic, and needs {letters}: restore that, too, or create it first");
+                throw new BackupException($"nothing was written: {topic.State.Name} is a retry topic, and needs {deadLetters}: restore that, too, or create it first");
             }
         }
     }
 
     /// <summary>Finds data that an interrupted backup wrote beyond the catalog, without changing the folder.</summary>
-    private Task TakeInventoryAsync(IReadOnlyList<BackedUpTopic> chosen, CancellationToken cancellationToken) => Crowd.ForEachAsync(
+    private Task TakeInventoryAsync(IReadOnlyList<BackedUpTopic> chosen, CancellationToken cancellationToken) => BoundedParallel.ForEachAsync(
         chosen.SelectMany(topic => topic.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic, number), partition))),
-        (part, end) => PartitionInventory.TakeAsync(part.Folder, part.partition, isThorough: false, Tell, end),
+        (part, end) => PartitionInventory.TakeAsync(part.Folder, part.partition, isThorough: false, Report, end),
         cancellationToken);
 
     /// <summary>Verifies the backup first, so that no topic is created that cannot be completed.</summary>
     private async Task CheckAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
     {
-        if (topics.Count > 0) Tell("verifying the backup before restoring it");
+        if (topics.Count > 0) Report("verifying the backup before restoring it");
         var parts = topics.SelectMany(topic => topic.Entry.Partitions.Select((partition, number) => (Folder: folder.FolderOf(topic.Entry, number), partition)));
         try
         {
-            await Crowd.ForEachAsync(parts, (part, end) => PartitionInventory.TakeAsync(part.Folder, part.partition, isThorough: true, _ => { }, end), cancellationToken);
+            await BoundedParallel.ForEachAsync(parts, (part, end) => PartitionInventory.TakeAsync(part.Folder, part.partition, isThorough: true, _ => { }, end), cancellationToken);
             foreach (var topic in topics) await DelayedBatches.CheckAsync(folder, topic.Entry, cancellationToken);
         }
-        catch (DamagedBackupException wrong)
+        catch (DamagedBackupException failure)
         {
-            throw new BackupException($"nothing was written: {wrong.Message}. --topics restores the others; `actorbroker backup --check` finds all damage", wrong);
+            throw new BackupException($"nothing was written: {failure.Message}. --topics restores the others; `actorbroker backup --check` finds all damage", failure);
         }
     }
 
@@ -207,22 +207,22 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         return Math.Max(1, replicas);
     }
 
-    private async Task TellPlanAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
+    private async Task ReportPlanAsync(IReadOnlyList<RestoreTopic> topics, CancellationToken cancellationToken)
     {
         var catalog = folder.Catalog!;
-        if (catalog.Ended is null) Tell($"warning: a backup into this folder {catalog.WhyUnfinished()}: those topics may be stale, partial or missing despite the time shown below, and committed offsets may be stale; `actorbroker backup` would complete it");
+        if (catalog.Ended is null) Report($"warning: a backup into this folder {catalog.WhyUnfinished()}: those topics may be stale, partial or missing despite the time shown below, and committed offsets may be stale; `actorbroker backup` would complete it");
         var partitions = topics.SelectMany(topic => topic.Entry.Partitions).ToArray();
         DateTimeOffset[] copied = [.. topics.Select(topic => topic.Entry.AsOf ?? catalog.Begun).DefaultIfEmpty(catalog.Begun)];
         var times = new[] { copied.Min(), copied.Max() }.Select(time => $"{time:yyyy-MM-dd HH:mm}").Distinct();
-        Tell($"restoring {Words.Count(topics.Count, "topic")} with {Words.Count(partitions.Length, "partition")}, as of {string.Join(" to ", times)} UTC: {Words.Count(partitions.Sum(partition => partition.Records), "record")}, {Words.Size(partitions.Sum(partition => partition.Bytes))}");
+        Report($"restoring {Words.Count(topics.Count, "topic")} with {Words.Count(partitions.Length, "partition")}, as of {string.Join(" to ", times)} UTC: {Words.Count(partitions.Sum(partition => partition.Records), "record")}, {Words.Size(partitions.Sum(partition => partition.Bytes))}");
         foreach (var fewer in topics.Where(topic => topic.Existing is null && topic.Replicas < topic.Entry.ReplicationFactor).GroupBy(topic => (topic.Entry.ReplicationFactor, topic.Replicas)))
         {
-            Tell($"{Words.Count(fewer.Count(), "topic")} had {fewer.Key.ReplicationFactor} replicas, and will have {fewer.Key.Replicas}: the cluster has no more nodes; `actorbroker topics alter` changes that later");
+            Report($"{Words.Count(fewer.Count(), "topic")} had {fewer.Key.ReplicationFactor} replicas, and will have {fewer.Key.Replicas}: the cluster has no more nodes; `actorbroker topics alter` changes that later");
         }
 
         foreach (var same in topics.SelectMany(topic => topic.State.Added, (topic, added) => (topic.State.Name, added)).GroupBy(each => each.added))
         {
-            Tell($"setting {same.Key.Key}={same.Key.Value}, so that this cluster's default deletes no restored record, on "
+            Report($"setting {same.Key.Key}={same.Key.Value}, so that this cluster's default deletes no restored record, on "
                 + $"{Names([.. same.Select(each => each.Name)])}: `actorbroker topics alter` changes that later");
         }
 
@@ -236,11 +236,11 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
             }
         }
 
-        if (old.Count > 0) Tell($"warning: the cluster will soon delete records that are older than retention.ms allows, in {Names(old)}: --config retention.ms=-1 keeps them");
+        if (old.Count > 0) Report($"warning: the cluster will soon delete records that are older than retention.ms allows, in {Names(old)}: --config retention.ms=-1 keeps them");
     }
 
     private bool IsSet(RestoreTopic topic, string name) =>
-        topic.Settings.Own.ContainsKey(name) || choice.Settings.Any(setting => setting.Key == name);
+        topic.Settings.Final.ContainsKey(name) || choice.Settings.Any(setting => setting.Key == name);
 
     /// <summary>Validates a new topic, and decides what depends on the cluster.</summary>
     private async Task PrepareAsync(RestoreTopic topic, CancellationToken cancellationToken)
@@ -249,8 +249,8 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
         var effective = await admin.PreviewAsync(New(topic, topic.Settings.Checkable), cancellationToken);
         state.Added = await new RestoredRetention(folder, entry, io.Clock).ChooseAsync(effective, name => IsSet(topic, name), cancellationToken);
         state.KeepsOffsets = !choice.Renumbers && effective.ContainsKey(LinkNames.Source);
-        if (!state.KeepsOffsets && !choice.Renumbers) Tell($"the offsets of {state.Name} restart at 0: this cluster cannot keep them");
-        if (!state.KeepsOffsets && entry.Delayed.Count > 0) Tell($"warning: the pending delayed records of {state.Name} are NOT restored");
+        if (!state.KeepsOffsets && !choice.Renumbers) Report($"the offsets of {state.Name} restart at 0: this cluster cannot keep them");
+        if (!state.KeepsOffsets && entry.Delayed.Count > 0) Report($"warning: the pending delayed records of {state.Name} are NOT restored");
     }
 
     private static NewTopic New(RestoreTopic topic, Dictionary<string, string> settings) =>
@@ -267,11 +267,11 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
             await admin.AddPartitionsAsync(topic.State.Name, topic.Entry.Partitions.Count, ct: cancellationToken);
         }
 
-        var made = (await admin.ListTopicsAsync(ct: cancellationToken)).ToDictionary(topic => topic.Name, StringComparer.Ordinal);
+        var created = (await admin.ListTopicsAsync(ct: cancellationToken)).ToDictionary(topic => topic.Name, StringComparer.Ordinal);
         foreach (var topic in topics)
         {
             var (name, count) = (topic.State.Name, topic.Entry.Partitions.Count);
-            var listed = made.GetValueOrDefault(name);
+            var listed = created.GetValueOrDefault(name);
             var current = listed?.Partitions.Length >= count ? listed : await TargetTopics.AwaitAsync(admin, name, count, cancellationToken);
             topic.State.Id ??= current.Id;
         }
@@ -283,22 +283,22 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
     {
         foreach (var topic in topics)
         {
-            topic.Parts = [.. topic.Entry.Partitions.Select((partition, number) => new RestorePart(
+            topic.Parts = [.. topic.Entry.Partitions.Select((partition, number) => new PartitionRestore(
                 folder.FolderOf(topic.Entry, number), partition, new TargetPartition(admin, new TopicPartition(topic.State.Name, number), _state.Producer), _state.Producer)
             {
                 SameOffsets = topic.State.KeepsOffsets ? new SameOffsetsRestore(admin, folder, topic, number) : null,
             })];
         }
 
-        RestorePart[] parts = [.. topics.SelectMany(topic => topic.Parts)];
-        await Crowd.ForEachAsync(topics.Where(topic => topic.Existing is not null).SelectMany(topic => topic.Parts), (part, end) => part.ResumeAsync(end), cancellationToken);
-        var there = parts.Sum(part => part.Resumed);
-        if (there > 0) Tell($"resuming after {Words.Count(there, "record")} that an earlier run restored");
-        Progress = new CopyProgress(io, parts.Sum(part => part.Stored.Records) - there);
+        PartitionRestore[] parts = [.. topics.SelectMany(topic => topic.Parts)];
+        await BoundedParallel.ForEachAsync(topics.Where(topic => topic.Existing is not null).SelectMany(topic => topic.Parts), (part, end) => part.ResumeAsync(end), cancellationToken);
+        var present = parts.Sum(part => part.Resumed);
+        if (present > 0) Report($"resuming after {Words.Count(present, "record")} that an earlier run restored");
+        Progress = new CopyProgress(io, parts.Sum(part => part.Stored.Records) - present);
         using var progress = Progress;
-        foreach (var turn in topics.GroupBy(topic => NodesTopics.StartsConnectors(topic.State.Name)).OrderBy(turn => turn.Key))
+        foreach (var phase in topics.GroupBy(topic => ConnectorTopicNames.StartsConnectors(topic.State.Name)).OrderBy(phase => phase.Key))
         {
-            await Crowd.ForEachAsync(turn.SelectMany(topic => topic.Parts), (part, end) => part.WriteAsync(Progress.Add, end), cancellationToken);
+            await BoundedParallel.ForEachAsync(phase.SelectMany(topic => topic.Parts), (part, end) => part.WriteAsync(Progress.Add, end), cancellationToken);
         }
 
         // Only the transaction markers of delayed records bring the old cluster's producer ids along.
@@ -312,7 +312,7 @@ internal sealed class RestoreRun(BrokerAdmin admin, BackupFolder folder, BackupI
 
     private void Save() => CheckedJson.Write(_statePath, _state, BackupJson.Default.RestoreState);
 
-    private void Tell(string line) => Progress.Tell(line);
+    private void Report(string line) => Progress.Report(line);
 
     private static string Names(List<string> names) => $"{string.Join(", ", names.Take(20))}{(names.Count > 20 ? ", …" : "")}";
 }

@@ -58,7 +58,7 @@ internal sealed class RestoredTopic
 
     /// <summary>Records the backup's current state, if the restore can resume from it.</summary>
     /// <returns>False, without any change, if the backup no longer begins with the records that may already be restored.</returns>
-    public bool GoesOnWith(BackedUpTopic entry)
+    public bool TryResumeWith(BackedUpTopic entry)
     {
         for (var number = 0; number < Math.Min(Starts.Count, entry.Partitions.Count); number++)
         {

@@ -8,7 +8,7 @@ namespace ActorBroker.Backup;
 internal sealed record RestoreTopic(BackedUpTopic Entry, RestoredTopic State, TopicDescription? Existing, RestoredSettings Settings, int Replicas)
 {
     /// <summary>Indexed by partition; set once the topic exists.</summary>
-    public IReadOnlyList<RestorePart> Parts { get; set; } = [];
+    public IReadOnlyList<PartitionRestore> Parts { get; set; } = [];
 
     /// <summary>What the topic is created with.</summary>
     public Dictionary<string, string> FirstSettings => !State.KeepsOffsets ? Settings.WhileWritten
@@ -21,7 +21,7 @@ internal sealed record RestoreTopic(BackedUpTopic Entry, RestoredTopic State, To
     /// <summary>Gives the topic its final settings.</summary>
     public Task FinishAsync(BrokerAdmin admin, CancellationToken ct)
     {
-        var final = Settings.Own.UnionBy(State.Added, setting => setting.Key).ToDictionary();
+        var final = Settings.Final.UnionBy(State.Added, setting => setting.Key).ToDictionary();
         return admin.AlterConfigsAsync(State.Name, final, [.. Settings.Reset.Union(FirstSettings.Keys).Except(final.Keys)], ct: ct);
     }
 }

@@ -14,24 +14,24 @@ internal static class RestoredBatch
     public static BatchLease Of(ReadOnlySpan<byte> stored, ProducerIdentity producer, long rank)
     {
         Check.That(BatchView.ReadHeader(stored, int.MaxValue, out var batch) == BatchError.None);
-        var isTaken = batch.RecordCount == batch.LastOffsetDelta + 1L && batch.TimestampType == TimestampType.CreateTime && !batch.HasDeleteHorizon;
-        var restored = isTaken ? BatchLease.CopyOf(stored) : Again(batch);
+        var isAcceptedAsIs = batch.RecordCount == batch.LastOffsetDelta + 1L && batch.TimestampType == TimestampType.CreateTime && !batch.HasDeleteHorizon;
+        var restored = isAcceptedAsIs ? BatchLease.CopyOf(stored) : Reencode(batch);
         BatchView.Stamp(restored.Bytes.Span, Offset.Zero, LeaderEpoch.None);
         BatchView.StampProducer(restored.Bytes.Span, producer.Id, producer.Epoch, (int)(rank & int.MaxValue));
         return restored;
     }
 
-    private static BatchLease Again(BatchView batch)
+    private static BatchLease Reencode(BatchView batch)
     {
-        var again = new BatchWriter { Codec = batch.Codec };
+        var writer = new BatchWriter { Codec = batch.Codec };
         using var records = new RecordReader(batch);
         while (records.MoveNext())
         {
             var record = records.Current;
-            again.Add(record.Timestamp, record.Key, record.Value, record.HeaderCount == 0 ? null : record.Headers.ToList());
+            writer.Add(record.Timestamp, record.Key, record.Value, record.HeaderCount == 0 ? null : record.Headers.ToList());
         }
 
-        return records.Error == BatchError.None ? again.ToLease()
+        return records.Error == BatchError.None ? writer.ToLease()
             : throw new BackupException($"the records of offsets {batch.BaseOffset} to {batch.LastOffset} cannot be read, as their producer wrote them ({records.Error}), and cannot be restored");
     }
 }

@@ -13,17 +13,17 @@ internal static class RestoredMarks
         var names = topics.Select(topic => topic.State.Name).ToHashSet();
         foreach (var topic in topics.Where(topic => names.Contains(ReplayMarks.TopicFor(topic.State.Name).Name)))
         {
-            var letters = await TargetTopics.DescribeAsync(admin, topic.State.Name, ct);
-            var runs = (await ReplayMarks.ReadAsync(admin, letters with { Id = topic.Entry.Id }, ct)).Runs
+            var deadLetters = await TargetTopics.DescribeAsync(admin, topic.State.Name, ct);
+            var runs = (await ReplayMarks.ReadAsync(admin, deadLetters with { Id = topic.Entry.Id }, ct)).Runs
                 .Where(run => run.First.Partition == run.Last.Partition && run.First.Partition < topic.Parts.Count && run.Last.Offset.Value < long.MaxValue)
                 .Select(run => (run.First.Partition, Part: topic.Parts[run.First.Partition], From: run.First.Offset.Value, End: run.Last.Offset.Value + 1)).ToArray();
-            var offsets = await RestoredPositions.TranslateAsync(runs.SelectMany(run => new[] { (run.Part, run.From), (run.Part, run.End) }), ct);
+            var offsets = await RestoredOffsets.TranslateAsync(runs.SelectMany(run => new[] { (run.Part, run.From), (run.Part, run.End) }), ct);
             var appender = new RecordAppender(admin, await admin.NewProducerAsync(ct: ct));
             var nowMs = admin.Options.Clock.GetUtcNow().ToUnixTimeMilliseconds();
             foreach (var run in runs)
             {
                 var (from, end) = (offsets[(run.Part, run.From)], offsets[(run.Part, run.End)]);
-                if (from < end) ReplayMarks.Write(appender, letters, new(run.Partition, new Offset(from)), new(run.Partition, new Offset(end - 1)), nowMs);
+                if (from < end) ReplayMarks.Write(appender, deadLetters, new(run.Partition, new Offset(from)), new(run.Partition, new Offset(end - 1)), nowMs);
             }
 
             await appender.FlushAsync(ct);

@@ -25,38 +25,38 @@ internal sealed class RestoredSettings
     /// <param name="replicas">The replication factor in the target cluster.</param>
     public RestoredSettings(BackedUpTopic topic, IEnumerable<KeyValuePair<string, string>> changes, int replicas)
     {
-        Own = topic.Settings.Where(setting => !OfNodes.Contains(setting.Key) && !LinkNames.IsSetting(setting.Key))
+        Final = topic.Settings.Where(setting => !OfNodes.Contains(setting.Key) && !LinkNames.IsSetting(setting.Key))
             .ToDictionary(StringComparer.Ordinal);
         foreach (var (name, value) in changes)
         {
-            if (value.Length == 0) Own.Remove(name);
-            else Own[name] = value;
+            if (value.Length == 0) Final.Remove(name);
+            else Final[name] = value;
         }
 
-        if (Own.TryGetValue(InSyncMin, out var least) && int.TryParse(least, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > replicas)
+        if (Final.TryGetValue(InSyncMin, out var least) && int.TryParse(least, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number > replicas)
         {
-            Own[InSyncMin] = $"{replicas}";
+            Final[InSyncMin] = $"{replicas}";
         }
 
         var largest = topic.Partitions.SelectMany(partition => partition.Files).Select(file => file.LargestBatch).Append(BatchBytesMaxMin).Max();
-        WhileWritten = Own.Where(setting => !Later.Contains(setting.Key) && !DeliverySettingNames.MakesWait(setting.Key))
+        WhileWritten = Final.Where(setting => !Later.Contains(setting.Key) && !DeliverySettingNames.MakesWait(setting.Key))
             .ToDictionary(StringComparer.Ordinal);
         WhileWritten["retention.ms"] = WhileWritten["retention.bytes"] = "-1";
-        WhileWritten[BatchBytesMax] = $"{Math.Max(largest, int.TryParse(Own.GetValueOrDefault(BatchBytesMax), NumberStyles.None, CultureInfo.InvariantCulture, out var max) ? max : 0)}";
+        WhileWritten[BatchBytesMax] = $"{Math.Max(largest, int.TryParse(Final.GetValueOrDefault(BatchBytesMax), NumberStyles.None, CultureInfo.InvariantCulture, out var max) ? max : 0)}";
     }
 
     /// <summary>The final settings.</summary>
-    public Dictionary<string, string> Own { get; }
+    public Dictionary<string, string> Final { get; }
 
     /// <summary>The settings that the cluster can validate before any topic exists. A retry topic's would need its dead-letter topic.</summary>
-    public Dictionary<string, string> Checkable => Own.Where(setting => !DeliverySettingNames.MakesWait(setting.Key)).ToDictionary(StringComparer.Ordinal);
+    public Dictionary<string, string> Checkable => Final.Where(setting => !DeliverySettingNames.MakesWait(setting.Key)).ToDictionary(StringComparer.Ordinal);
 
     public Dictionary<string, string> WhileWritten { get; }
 
     /// <summary>The settings that are reset to the cluster's defaults at the end.</summary>
-    public IReadOnlyCollection<string> Reset => [.. WhileWritten.Keys.Where(name => !Own.ContainsKey(name))];
+    public IReadOnlyCollection<string> Reset => [.. WhileWritten.Keys.Where(name => !Final.ContainsKey(name))];
 
     /// <summary>The final retention in ms, as far as it is known; −1 for no limit.</summary>
     public long RetentionMsOf(BackedUpTopic topic) =>
-        long.TryParse(Own.GetValueOrDefault("retention.ms"), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var own) ? own : topic.RetentionMs;
+        long.TryParse(Final.GetValueOrDefault("retention.ms"), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var own) ? own : topic.RetentionMs;
 }

@@ -9,7 +9,7 @@ namespace ActorBroker.Backup;
 internal sealed class SameOffsetsRestore(BrokerAdmin admin, BackupFolder folder, RestoreTopic topic, int number)
 {
     /// <summary>The suffix makes producers retry until the topic is open.</summary>
-    public const string Token = OwnNames.Prefix + "restore" + LinkNames.PromotingSuffix;
+    public const string Token = InternalNames.Prefix + "restore" + LinkNames.PromotingSuffix;
 
     private const int WindowBytes = 4 * ByteSizes.MiB;
 
@@ -32,7 +32,7 @@ internal sealed class SameOffsetsRestore(BrokerAdmin admin, BackupFolder folder,
     public async Task ResumeAsync(CancellationToken ct)
     {
         End = await _target.WriteAsync(CopySlice.None, 0, ct);
-        Resumed = (await PositionRanks.OfAsync(Folder, _stored, [End], ct))[End];
+        Resumed = (await OffsetRanks.OfAsync(Folder, _stored, [End], ct))[End];
     }
 
     /// <param name="copied">Called with the number of records and bytes written.</param>

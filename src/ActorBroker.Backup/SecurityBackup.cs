@@ -16,7 +16,7 @@ internal sealed record SecurityBackup(
     public static SecurityBackup? Read(BackupFolder folder) => CheckedJson.Read(PathIn(folder), BackupJson.Default.SecurityBackup);
 
     /// <summary>What the user may not read keeps its earlier copy.</summary>
-    public static async Task TakeAsync(BrokerAdmin admin, BackupFolder folder, Action<string> tell, CancellationToken ct)
+    public static async Task TakeAsync(BrokerAdmin admin, BackupFolder folder, Action<string> report, CancellationToken ct)
     {
         var earlier = Read(folder);
         var backup = new SecurityBackup(
@@ -33,11 +33,11 @@ internal sealed record SecurityBackup(
         {
             try
             {
-                return await reading.IfServedAsync() ?? [];
+                return await reading.IfSupportedAsync() ?? [];
             }
             catch (BrokerException refused) when (!refused.IsRetriable)
             {
-                tell($"{what} are not backed up: "
+                report($"{what} are not backed up: "
                     + $"{(refused.Error == SessionError.NotAllowed ? $"that needs {operation} on the cluster" : refused.Message)}");
                 return before ?? [];
             }
@@ -45,7 +45,7 @@ internal sealed record SecurityBackup(
     }
 
     /// <summary>Adds what the cluster lacks. Its own passwords and quotas stay.</summary>
-    public async Task RestoreAsync(BrokerAdmin admin, Action<string> tell, CancellationToken ct)
+    public async Task RestoreAsync(BrokerAdmin admin, Action<string> report, CancellationToken ct)
     {
         var existing = Users.Count == 0 ? [] : (await admin.ListUsersAsync(ct: ct)).Keys;
         var (users, quotas) = (0, 0);
@@ -65,13 +65,13 @@ internal sealed record SecurityBackup(
             quotas += Count(key, await AccessSync.WhyInvalidAsync(change));
         }
 
-        tell($"restored {Words.Count(users, "user")}, {Words.Count(acls, "ACL")} and {Words.Count(quotas, "quota")}");
+        report($"restored {Words.Count(users, "user")}, {Words.Count(acls, "ACL")} and {Words.Count(quotas, "quota")}");
 
         int Count(string what, string? refusal)
         {
             if (refusal is not null)
             {
-                tell($"warning: {what} is not restored: {refusal}");
+                report($"warning: {what} is not restored: {refusal}");
             }
 
             return refusal is null ? 1 : 0;
@@ -81,12 +81,12 @@ internal sealed record SecurityBackup(
     private static BackupPath PathIn(BackupFolder folder) => folder.Root / "security.json";
 
     private static Task<IReadOnlyList<BackedUpCredential>> ExportUsersAsync(BrokerAdmin admin, CancellationToken ct) =>
-        admin.Brokers.TryAsync<IReadOnlyList<BackedUpCredential>>("Could not list users", async end =>
+        admin.Brokers.RetryAsync<IReadOnlyList<BackedUpCredential>>("Could not list users", async end =>
         {
             var request = new DescribeUserScramCredentialsRequest { Users = null, IncludeVerifiers = true };
-            var response = await admin.Brokers.AskAsync<DescribeUserScramCredentialsResponse>(
+            var response = await admin.Brokers.RequestAsync<DescribeUserScramCredentialsResponse>(
                 await admin.Brokers.ToAnyAsync(end), request, end);
-            Refusal.ThrowIf(response.ErrorCode, "Could not list users", response.ErrorMessage);
+            KafkaErrors.ThrowIf(response.ErrorCode, "Could not list users", response.ErrorMessage);
             return
             [
                 .. response.Results.SelectMany(
@@ -104,6 +104,6 @@ internal sealed record SecurityBackup(
         }
 
         await admin.ChangeAsync<AlterUserScramCredentialsResponse>(
-            "A user was not restored", request, answer => (answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage), null, ct);
+            "A user was not restored", request, response => (response.Results[0].ErrorCode, response.Results[0].ErrorMessage), null, ct);
     }
 }

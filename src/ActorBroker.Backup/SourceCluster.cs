@@ -13,7 +13,7 @@ internal sealed record SourceCluster(
     private const string RetentionMs = "retention.ms";
     private const string DeleteRetentionMs = "delete.retention.ms";
 
-    private static readonly TimeSpan NewsWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MetadataPropagationMax = TimeSpan.FromSeconds(10);
 
     /// <summary>Selected topics that are missing from <see cref="Topics"/> because a partition had no leader for a whole request timeout.</summary>
     public IReadOnlyList<string> Offline { get; private init; } = [];
@@ -23,7 +23,7 @@ internal sealed record SourceCluster(
     public static async Task<SourceCluster> ReadAsync(BrokerAdmin admin, NameFilter topics, string[] former, NameFilter groups, TimeProvider clock, CancellationToken cancellationToken)
     {
         string[] offline = [];
-        for (var again = new Backoff(clock, NewsWithin); ;)
+        for (var backoff = new Backoff(clock, MetadataPropagationMax); ;)
         {
             try
             {
@@ -31,12 +31,12 @@ internal sealed record SourceCluster(
             }
             catch (UnknownTopicOrPartitionException)    // a topic was deleted after the listing
             {
-                if (!await again.WaitAsync(cancellationToken)) throw;
+                if (!await backoff.WaitAsync(cancellationToken)) throw;
             }
             catch (BrokerTimeoutException) when (offline.Length == 0)    // still back up the available topics
             {
                 var all = await admin.ListTopicsAsync(ct: cancellationToken);
-                offline = [.. all.Where(topic => topics.Takes(topic.Name) && topic.Led().Count() < topic.Partitions.Length).Select(topic => topic.Name)];
+                offline = [.. all.Where(topic => topics.Matches(topic.Name) && topic.PartitionsWithLeader().Count() < topic.Partitions.Length).Select(topic => topic.Name)];
                 if (offline.Length == 0) throw;
             }
         }
@@ -46,11 +46,11 @@ internal sealed record SourceCluster(
     {
         var id = (await admin.DescribeClusterAsync(ct: cancellationToken)).ClusterId;
         var all = await admin.ListTopicsAsync(ct: cancellationToken);
-        var chosen = topics.Among(all, topic => topic.Name, "topic of the cluster that this user may describe", former).ExceptBy(offline, topic => topic.Name).ToArray();
-        var positions = new Dictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>>(StringComparer.Ordinal);
-        foreach (var group in groups.Among(groups.IsNone ? [] : await admin.ListGroupsAsync(ct: cancellationToken), group => group.GroupId, "group of the cluster"))
+        var chosen = topics.SelectFrom(all, topic => topic.Name, "topic of the cluster that this user may describe", former).ExceptBy(offline, topic => topic.Name).ToArray();
+        var committed = new Dictionary<string, IReadOnlyDictionary<TopicPartition, CommittedOffset>>(StringComparer.Ordinal);
+        foreach (var group in groups.SelectFrom(groups.IsNone ? [] : await admin.ListGroupsAsync(ct: cancellationToken), group => group.GroupId, "group of the cluster"))
         {
-            positions[group.GroupId] = await admin.GroupOffsetsAsync(group.GroupId, ct: cancellationToken);
+            committed[group.GroupId] = await admin.GroupOffsetsAsync(group.GroupId, ct: cancellationToken);
         }
 
         string[] names = [.. chosen.Select(topic => topic.Name)];
@@ -67,7 +67,7 @@ internal sealed record SourceCluster(
         TopicPartition[] partitions = [.. chosen.SelectMany(topic => topic.Numbers().Select(number => new TopicPartition(topic.Name, number)))];
         var ends = await admin.OffsetsAsync(partitions, OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: cancellationToken);
         var starts = await admin.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: cancellationToken);
-        return new SourceCluster(id, all.Select(topic => topic.Name).ToHashSet(StringComparer.Ordinal), [.. chosen.Select(topic => ToSource(topic, settings, starts, ends))], positions)
+        return new SourceCluster(id, all.Select(topic => topic.Name).ToHashSet(StringComparer.Ordinal), [.. chosen.Select(topic => ToSource(topic, settings, starts, ends))], committed)
         {
             Offline = offline,
         };

@@ -49,7 +49,7 @@ internal sealed class StoredBatches(BackupPath folder, BackedUpPartition partiti
         }
 
         if (!await _file.NextAsync(cancellationToken)) throw Damaged(_file.Position, $"{_file.Error}");
-        Look(Current.Span);
+        Verify(Current.Span);
         return true;
     }
 
@@ -64,7 +64,7 @@ internal sealed class StoredBatches(BackupPath folder, BackedUpPartition partiti
 
     private BackupPath PathOf(int file) => folder / PartitionInventory.FileName(partition.Files[file].From);
 
-    private void Look(ReadOnlySpan<byte> bytes)
+    private void Verify(ReadOnlySpan<byte> bytes)
     {
         Check.That(BatchView.ReadHeader(bytes, int.MaxValue, out var batch) == BatchError.None);
         (_count, NewestMs) = (batch.RecordCount, batch.MaxTimestamp);

@@ -21,7 +21,7 @@ internal sealed class TargetPartition(BrokerAdmin admin, TopicPartition name, Pr
 
     /// <summary>Reads the restore's progress from the partition.</summary>
     /// <exception cref="BackupException">The partition has records from another producer, or has lost restored ones.</exception>
-    public async Task LookAsync(CancellationToken cancellationToken)
+    public async Task ReadProgressAsync(CancellationToken cancellationToken)
     {
         (Records, End) = (0, Offset.Zero);
         var start = (await admin.OffsetsAsync([name], OffsetSpec.Earliest, ct: cancellationToken))[name].Offset;
@@ -37,7 +37,7 @@ internal sealed class TargetPartition(BrokerAdmin admin, TopicPartition name, Pr
     }
 
     /// <summary>The offset of the record with this rank.</summary>
-    /// <param name="rank">At most <see cref="Records"/> as of <see cref="LookAsync"/>, which gives the end offset.</param>
+    /// <param name="rank">At most <see cref="Records"/> as of <see cref="ReadProgressAsync"/>, which gives the end offset.</param>
     public async Task<long> OffsetOfAsync(long rank, CancellationToken cancellationToken)
     {
         if (rank == Records) return End.Value;
@@ -66,10 +66,10 @@ internal sealed class TargetPartition(BrokerAdmin admin, TopicPartition name, Pr
     private async Task<Found?> ReadAsync(long at, bool last, CancellationToken cancellationToken)
     {
         var slice = await Batches.ReadAsync(new Offset(at), OneBatch, ct: cancellationToken);
-        return slice.Pieces.Count == 0 ? null : Look(slice.Pieces[last ? ^1 : 0].Span, last);
+        return slice.Pieces.Count == 0 ? null : Inspect(slice.Pieces[last ? ^1 : 0].Span, last);
     }
 
-    private Found Look(ReadOnlySpan<byte> batches, bool last)
+    private Found Inspect(ReadOnlySpan<byte> batches, bool last)
     {
         while (true)
         {

@@ -28,8 +28,8 @@ internal sealed record CliIo(Stream Input, Stream Output, TextWriter Error, bool
 
     public static CliIo OfProcess()
     {
-        var isObeyed = Screen.AreEscapesObeyed(Environment.GetEnvironmentVariable);
-        var isScreen = isObeyed && !Console.IsOutputRedirected;
+        var supportsEscapes = Screen.SupportsEscapes(Environment.GetEnvironmentVariable);
+        var isScreen = supportsEscapes && !Console.IsOutputRedirected;
         return new(
             StandardStream.IsOpen(0) ? Console.OpenStandardInput() : Stream.Null,
             StandardStream.IsOpen(1) ? OutputOfProcess() : Stream.Null,
@@ -40,7 +40,7 @@ internal sealed record CliIo(Stream Input, Stream Output, TextWriter Error, bool
         {
             Screen = isScreen ? Screen.OfProcess() : null,
             OutputPalette = Palette.Of(isScreen, Environment.GetEnvironmentVariable),
-            ErrorPalette = Console.IsErrorRedirected ? default : Palette.Of(isObeyed, Environment.GetEnvironmentVariable),
+            ErrorPalette = Console.IsErrorRedirected ? default : Palette.Of(supportsEscapes, Environment.GetEnvironmentVariable),
         };
     }
 

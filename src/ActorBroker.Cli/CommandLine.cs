@@ -52,7 +52,7 @@ internal static class CommandLine
             var parsed = root.Parse(args.Count == 0 ? ["--help"] : args);
             var mistyped = parsed.Action is HelpAction ? null : MistypedOption(parsed, args);
             var isWrong = mistyped is not null || (parsed.Errors.Count > 0 && parsed.Action is null or ParseErrorAction);
-            if (isWrong) throw new UsageException(WhatIsWrong(parsed, mistyped));
+            if (isWrong) throw new UsageException(DescribeUsageError(parsed, mistyped));
             using var text = new StreamWriter(io.Output, leaveOpen: true);
             var invocation = new InvocationConfiguration { Output = text, Error = io.Error, EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = CleanUpMax };
             return await parsed.InvokeAsync(invocation, cancellationToken);
@@ -112,7 +112,7 @@ internal static class CommandLine
             new Command("users", "Manage SASL users and their passwords.") { UsersListCommand.Create(io), UsersSetCommand.Create(io), UsersRemoveCommand.Create(io), UsersHashCommand.Create(io) },
             new Command("acls", "Manage access control lists (ACLs).")
             {
-                AccessListCommand.Create(io), AccessChangeCommand.Allow(io), AccessChangeCommand.Deny(io), AccessChangeCommand.Remove(io),
+                AclsListCommand.Create(io), AclsChangeCommand.Allow(io), AclsChangeCommand.Deny(io), AclsChangeCommand.Remove(io),
             }.AlsoNamed("acl", "access"),
             new Command("security", "Set up TLS, authentication and authorization.") { SecurityInitCommand.Create(io) },
             new Command("cluster", "Inspect the cluster; drain and decommission nodes.")
@@ -124,7 +124,7 @@ internal static class CommandLine
                 ClusterOkToStopCommand.Create(io),
                 ClusterDrainCommand.Create(io),
                 ClusterScaleDownCommand.Create(io),
-                ClusterRemoveCommand.Create(io).AlsoNamed("remove"),
+                ClusterDecommissionCommand.Create(io).AlsoNamed("remove"),
             },
             TopCommand.Create(io),
             DoctorCommand.Create(io),
@@ -151,7 +151,7 @@ internal static class CommandLine
         TopicsDescribeCommand.Create(io),
         TopicsAlterCommand.Create(io),
         TopicsAddPartitionsCommand.Create(io),
-        TopicsMoveCommand.Create(io).AlsoNamed("move"),
+        TopicsReassignCommand.Create(io).AlsoNamed("move"),
         TopicsElectCommand.Create(io),
         TopicsDeleteCommand.Create(io),
     };
@@ -166,7 +166,7 @@ internal static class CommandLine
     }
 
     /// <summary>Describes a usage error, and lists the valid commands or options.</summary>
-    private static string WhatIsWrong(ParseResult parsed, string? mistyped)
+    private static string DescribeUsageError(ParseResult parsed, string? mistyped)
     {
         var command = parsed.CommandResult.Command;
         var unknown = mistyped ?? (parsed.UnmatchedTokens is [var first, ..] ? first : null);

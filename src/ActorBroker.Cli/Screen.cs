@@ -6,7 +6,7 @@ namespace ActorBroker.Cli;
 internal sealed record Screen(Func<(int Width, int Height)> Size, Func<char?> ReadKey)
 {
     /// <summary>Whether the terminal supports escape sequences. The legacy Windows console prints them as text.</summary>
-    public static bool AreEscapesObeyed(Func<string, string?> environment) => environment("TERM") is { Length: > 0 } kind
+    public static bool SupportsEscapes(Func<string, string?> environment) => environment("TERM") is { Length: > 0 } kind
         ? kind != "dumb"
         : !OperatingSystem.IsWindows() || (environment("WT_SESSION") ?? environment("TERM_PROGRAM")) is not null;
 

@@ -48,14 +48,14 @@ public sealed record ClientSecurity
             throw new ArgumentException($"security.protocol = {protocol} is none of {string.Join(", ", Protocols)}");
         }
 
-        var logsIn = protocol.StartsWith("sasl", StringComparison.Ordinal);
+        var usesSasl = protocol.StartsWith("sasl", StringComparison.Ordinal);
         return new ClientSecurity
         {
             UsesTls = protocol.EndsWith("ssl", StringComparison.Ordinal),
             Authorities = Find("ssl.ca.location"),
             Certificate = Find("ssl.certificate.location"),
             CertificateKey = Find("ssl.key.location"),
-            Mechanism = logsIn ? Find("sasl.mechanism") ?? Find("sasl.mechanisms") ?? Scram.NameOf(ScramMechanism.Sha256) : null,
+            Mechanism = usesSasl ? Find("sasl.mechanism") ?? Find("sasl.mechanisms") ?? Scram.NameOf(ScramMechanism.Sha256) : null,
             User = Find("sasl.username") ?? "",
             Password = Find("sasl.password") ?? "",
             Token = token,

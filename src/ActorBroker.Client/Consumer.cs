@@ -17,11 +17,11 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
 {
     private readonly BrokerClient _client;
     private readonly ConsumerSettings _settings;
-    private readonly ConsumerBoard _board;
+    private readonly ConsumerSharedState _shared;
     private readonly IActorRef _engine;
     private readonly IDeserializer<TKey> _keys;
     private readonly IDeserializer<TValue> _values;
-    private readonly HandBack? _handBack;
+    private readonly RetryForwarder? _forwarder;
     private int _mode;
     private int _isEnumerating;
 
@@ -31,19 +31,19 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         _settings = settings;
         _keys = options.KeyDeserializer ?? Deserializers.Default<TKey>();
         _values = options.ValueDeserializer ?? Deserializers.Default<TValue>();
-        _board = new ConsumerBoard();
-        _handBack = options.Retry is { } retry ? new HandBack(client, settings.GroupId, retry) : null;
-        var (board, cluster, admin) = (_board, client.Cluster, client.Admin);
-        _engine = client.System.ActorOf(Props.Create(() => new ConsumerEngineActor(board, cluster, admin, settings)));
+        _shared = new ConsumerSharedState();
+        _forwarder = options.Retry is { } retry ? new RetryForwarder(client, settings.GroupId, retry) : null;
+        var (shared, cluster, admin) = (_shared, client.Cluster, client.Admin);
+        _engine = client.System.ActorOf(Props.Create(() => new ConsumerEngineActor(shared, cluster, admin, settings)));
     }
 
     /// <summary>The currently assigned partitions. May be empty during a rebalance.</summary>
-    public IReadOnlyCollection<TopicPartition> Assignment => _board.Assigned.Keys;
+    public IReadOnlyCollection<TopicPartition> Assignment => _shared.Assigned.Keys;
 
-    internal ConsumerBoard Board => _board;
+    internal ConsumerSharedState Shared => _shared;
 
     /// <summary>Null: it has no retries.</summary>
-    internal HandBack? HandBack => _handBack;
+    internal RetryForwarder? Forwarder => _forwarder;
 
     /// <summary>Replaces the assignment with these partitions.</summary>
     /// <exception cref="InvalidOperationException">It is subscribed, or has retries.</exception>
@@ -63,7 +63,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
             throw new ArgumentException("A partition is named twice.", nameof(partitions));
         }
 
-        if (_handBack is not null)
+        if (_forwarder is not null)
         {
             throw new InvalidOperationException("This consumer has retries, which need group assignment: use Subscribe.");
         }
@@ -76,7 +76,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     /// <exception cref="InvalidOperationException">It is subscribed.</exception>
     public void Assign(params IEnumerable<TopicPartition> partitions)
     {
-        var start = _settings.HasGroup ? Start.Committed : PositionFinder.AfterReset(_settings.OffsetReset);
+        var start = _settings.HasGroup ? Start.Committed : StartOffsetResolver.AfterReset(_settings.OffsetReset);
         Assign(partitions.Select(partition => new TopicPartitionStart(partition, start)));
     }
 
@@ -97,19 +97,19 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         }
 
         RequireGroup();
-        all = _handBack is null ? all : [.. _handBack.With(all).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+        all = _forwarder is null ? all : [.. _forwarder.With(all).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         if (Interlocked.CompareExchange(ref _mode, (int)Mode.Subscribed, (int)Mode.None) != (int)Mode.None)
         {
             throw new InvalidOperationException("This consumer was assigned partitions, or is subscribed already: another one is needed.");
         }
 
-        if (_handBack is null)
+        if (_forwarder is null)
         {
             _engine.Tell(new SubscribeCommand(all), ActorRefs.NoSender);
             return;
         }
 
-        _handBack.PrepareAsync(all, never => _engine.Tell(never, ActorRefs.NoSender)).PipeTo(
+        _forwarder.PrepareAsync(all, never => _engine.Tell(never, ActorRefs.NoSender)).PipeTo(
             _engine,
             ActorRefs.NoSender,
             _ => new SubscribeCommand(all),
@@ -148,7 +148,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
             return Task.CompletedTask;
         }
 
-        return CommitAfterHandingBackAsync(null);
+        return CommitAfterForwardingAsync(null);
     }
 
     /// <summary>Commits the given offsets, each that of the next record to read.</summary>
@@ -156,7 +156,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     public Task CommitAsync(IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets)
     {
         RequireGroup();
-        return CommitAfterHandingBackAsync([.. offsets.Select(pair => (pair.Key, pair.Value))]);
+        return CommitAfterForwardingAsync([.. offsets.Select(pair => (pair.Key, pair.Value))]);
     }
 
     /// <summary>Seeks back to the committed offsets, for use after an aborted transaction. Partitions that are being revoked have no
@@ -165,7 +165,7 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     public async Task RewindAsync()
     {
         RequireGroup();
-        _board.HasLost = false;
+        _shared.HasLost = false;
         await Task.WhenAll(Assignment.Select(async partition =>
         {
             try
@@ -180,10 +180,10 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     }
 
     /// <summary>The offset of the next record to process; null if the partition is not assigned or its start offset is not resolved yet.</summary>
-    public Offset? Position(TopicPartition partition) => _board.Assigned.GetValueOrDefault(partition)?.Position;
+    public Offset? Position(TopicPartition partition) => _shared.Assigned.GetValueOrDefault(partition)?.Position;
 
     /// <summary>Offsets between the position and the last known end; null if unknown, as when the broker is unreachable.</summary>
-    public long? Lag(TopicPartition partition) => _board.Assigned.GetValueOrDefault(partition)?.Lag;
+    public long? Lag(TopicPartition partition) => _shared.Assigned.GetValueOrDefault(partition)?.Lag;
 
     /// <summary>Returns the end offsets of partitions, which need not be assigned.</summary>
     public Task<IReadOnlyDictionary<TopicPartition, Offset>> EndOffsetsAsync(IEnumerable<TopicPartition> partitions, CancellationToken ct = default) =>
@@ -231,10 +231,10 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
         RequireManualCommits();
 
         // Read the identity first: partitions that are still assigned afterwards belong to its generation.
-        var member = _board.Member;
-        var positions = _board.Assigned.Values.Where(partition => !partition.IsGone && partition.HasUncounted)
+        var member = _shared.Member;
+        var positions = _shared.Assigned.Values.Where(partition => !partition.IsGone && partition.HasUnsentOffsets)
             .Select(partition => (Of: partition, Position: partition.Send())).Where(each => each.Position is not null).ToArray();
-        var wasLost = _board.HasLost || (_mode == (int)Mode.Subscribed && member == GroupIdentity.Nobody);
+        var wasLost = _shared.HasLost || (_mode == (int)Mode.Subscribed && member == GroupIdentity.None);
         return new GroupProgress(_settings.GroupId, _settings.InstanceId, member, [.. positions.Select(each => (each.Of.Partition, each.Position!.Value))])
         {
             IsLost = () => wasLost || Array.Exists(positions, each => each.Of.IsGone),
@@ -246,30 +246,30 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     internal GroupProgress Progress(IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets)
     {
         RequireManualCommits();
-        var member = _board.Member;
-        var wasLost = _mode == (int)Mode.Subscribed && member == GroupIdentity.Nobody;
+        var member = _shared.Member;
+        var wasLost = _mode == (int)Mode.Subscribed && member == GroupIdentity.None;
         (TopicPartition Partition, Offset Next)[] positions = [.. offsets.Select(each => (each.Key, each.Value))];
         return new GroupProgress(_settings.GroupId, _settings.InstanceId, member, [.. positions])
         {
-            IsLost = () => wasLost || Array.Exists(positions, each => !_board.Assigned.ContainsKey(each.Partition)),
+            IsLost = () => wasLost || Array.Exists(positions, each => !_shared.Assigned.ContainsKey(each.Partition)),
         };
     }
 
     /// <summary>An alternative to enumeration, for callers that decode batches and advance the positions themselves.</summary>
-    internal ChunkSource Chunks(CancellationToken ct) => new(_engine, _board, ct);
+    internal ChunkSource Chunks(CancellationToken ct) => new(_engine, _shared, ct);
 
     internal ConsumerEnumerator<TKey, TValue> Enumerate(CancellationToken cancellationToken)
     {
         BeginEnumeration();
-        var cursor = new RecordCursor<TKey, TValue>(_keys, _values, _handBack?.Topic);
-        return new ConsumerEnumerator<TKey, TValue>(_engine, _board, cursor, _settings.Delivery, _handBack, EndEnumeration, cancellationToken);
+        var cursor = new RecordCursor<TKey, TValue>(_keys, _values, _forwarder?.Topic);
+        return new ConsumerEnumerator<TKey, TValue>(_engine, _shared, cursor, _settings.Delivery, _forwarder, EndEnumeration, cancellationToken);
     }
 
     /// <summary>An enumeration without receipts, for callers that forward failed records themselves.</summary>
     internal ConsumerEnumerator<TKey, TValue> EnumeratePlain()
     {
         BeginEnumeration();
-        return new ConsumerEnumerator<TKey, TValue>(_engine, _board, new(_keys, _values), _settings.Delivery, null, EndEnumeration, CancellationToken.None);
+        return new ConsumerEnumerator<TKey, TValue>(_engine, _shared, new(_keys, _values), _settings.Delivery, null, EndEnumeration, CancellationToken.None);
     }
 
     /// <summary>An enumeration of record batches, whose offsets are committed in transactions.</summary>
@@ -278,17 +278,17 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     {
         RequireManualCommits();
         BeginEnumeration();
-        return new BatchEnumerator<TKey, TValue>(_engine, _board, _settings, new RecordCursor<TKey, TValue>(_keys, _values), EndEnumeration, ct);
+        return new BatchEnumerator<TKey, TValue>(_engine, _shared, _settings, new RecordCursor<TKey, TValue>(_keys, _values), EndEnumeration, ct);
     }
 
     /// <summary>Ends the enumeration, commits if commits are automatic, and leaves the group.</summary>
     public async ValueTask DisposeAsync()
     {
         _engine.Tell(CloseCommand.Instance, ActorRefs.NoSender);
-        await _board.Ended.ConfigureAwait(false);
-        if (_handBack is not null)
+        await _shared.Ended.ConfigureAwait(false);
+        if (_forwarder is not null)
         {
-            await _handBack.DisposeAsync().ConfigureAwait(false);
+            await _forwarder.DisposeAsync().ConfigureAwait(false);
         }
     }
 
@@ -296,17 +296,17 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
 
     /// <summary>Forwards failed records, then commits. If there are none, the commit is sent to the engine synchronously.</summary>
     /// <param name="offsets">Null for the offsets after all delivered records.</param>
-    private async Task CommitAfterHandingBackAsync(ImmutableArray<(TopicPartition Partition, Offset Next)>? offsets)
+    private async Task CommitAfterForwardingAsync(ImmutableArray<(TopicPartition Partition, Offset Next)>? offsets)
     {
-        foreach (var partition in _board.Assigned.Values)
+        foreach (var partition in _shared.Assigned.Values)
         {
-            if (_handBack is null)
+            if (_forwarder is null)
             {
                 if (offsets is null) partition.CountYielded();
             }
             else if (partition.LastReceipt is { } last && offsets?.Any(each => each.Partition == partition.Partition && each.Next > last.Record.Offset) != false)
             {
-                await _handBack.SettleAsync(last, CancellationToken.None).ConfigureAwait(false);
+                await _forwarder.SettleAsync(last, CancellationToken.None).ConfigureAwait(false);
                 if (offsets is null) partition.MoveTo(last.Record.Offset + 1);
             }
         }
@@ -326,12 +326,12 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     private void RequireManualCommits()
     {
         RequireGroup();
-        if (_settings.CommitsItself)
+        if (_settings.AutoCommits)
         {
             throw new InvalidOperationException("This consumer commits its offsets automatically, regardless of a transaction's outcome: set CommitMode.Manual in its options.");
         }
 
-        if (_handBack is not null)
+        if (_forwarder is not null)
         {
             throw new InvalidOperationException("This consumer has retries, which are not transactional: send records for retry with the transaction's producer.");
         }
@@ -364,17 +364,17 @@ public sealed class Consumer<TKey, TValue> : IAsyncEnumerable<ConsumeResult<TKey
     {
         foreach (var partition in partitions)
         {
-            _board.Assigned.GetValueOrDefault(partition)?.IsPaused = isPaused;
+            _shared.Assigned.GetValueOrDefault(partition)?.IsPaused = isPaused;
         }
     }
 
     private async Task Await(IConsumerCommand command, Task done)
     {
         _engine.Tell(command, ActorRefs.NoSender);
-        await Task.WhenAny(done, _board.Ended).ConfigureAwait(false);
+        await Task.WhenAny(done, _shared.Ended).ConfigureAwait(false);
         if (!done.IsCompleted)
         {
-            throw await _board.Ended.ConfigureAwait(false) ?? new ClientClosedException("The consumer is disposed.");
+            throw await _shared.Ended.ConfigureAwait(false) ?? new ClientClosedException("The consumer is disposed.");
         }
 
         await done.ConfigureAwait(false);

@@ -43,7 +43,7 @@ public sealed class Producer<TKey, TValue> : IAsyncDisposable
     public void Send(in ProducerRecord<TKey, TValue> record, ISendOutcome outcome, CancellationToken ct = default)
     {
         ArgumentNullException.ThrowIfNull(outcome);
-        _sender.Send(record, _sender.Shared.Transactions is { } transactions ? new NotedOutcome(transactions, outcome) : outcome, ct);
+        _sender.Send(record, _sender.Shared.Transactions is { } transactions ? new TransactionalOutcome(transactions, outcome) : outcome, ct);
     }
 
     /// <summary>Sends all buffered records now, and completes when each has succeeded or failed.</summary>

@@ -21,7 +21,7 @@ public sealed class ConnectWorker : IAsyncDisposable
     public static ConnectWorker Start(ActorSystem system, ConnectOptions options)
     {
         var client = BrokerClient.Get(system);
-        var site = new WorkerSite(client, new ConnectorCatalog(client, options.Group), options, new ConnectorMeter());
+        var site = new WorkerContext(client, new ConnectorCatalog(client, options.Group), options, new ConnectorMeter());
         return new ConnectWorker(system.ActorOf(Props.Create(() => new WorkerActor(site))), site.Meter);
     }
 
@@ -29,7 +29,7 @@ public sealed class ConnectWorker : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _actor.Tell(new Stop());
-        await _ended.WaitAsync(3 * Stop.Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _ended.WaitAsync(3 * Stop.TimeLimit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _meter.Dispose();
     }
 }

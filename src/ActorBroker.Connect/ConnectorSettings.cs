@@ -51,10 +51,10 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
     public TimeSpan Duration(string name, TimeSpan byDefault, TimeSpan min, TimeSpan max) => Bounded(name, byDefault, min, max, "a time, like 30s,", value => value.GetTimeSpan(false));
 
     /// <summary>Resolves a path, which must be inside <see cref="ConnectOptions.Folders"/> after following links.</summary>
-    public string AllowedPath(string path) => Below(options.Folders, path, "actorbroker.connect.folders");
+    public string AllowedPath(string path) => ResolveWithin(options.Folders, path, "actorbroker.connect.folders");
 
     /// <summary>Resolves the path of a certificate or key, which must be inside <see cref="ConnectOptions.SecretsFolder"/>.</summary>
-    public string SecretPath(string path) => Below([options.SecretsFolder], path, "actorbroker.connect.secrets-folder");
+    public string SecretPath(string path) => ResolveWithin([options.SecretsFolder], path, "actorbroker.connect.secrets-folder");
 
     /// <summary>Redacts a secret from the connector's status and errors.</summary>
     /// <returns>The same text.</returns>
@@ -82,19 +82,19 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
         }
     }
 
-    private static string Below(IReadOnlyList<string> folders, string path, string setting)
+    private static string ResolveWithin(IReadOnlyList<string> folders, string path, string setting)
     {
-        string[] roots = [.. folders.Select(folder => Closed(Path.GetFullPath(folder)))];
+        string[] roots = [.. folders.Select(folder => WithTrailingSeparator(Path.GetFullPath(folder)))];
         var full = roots.Length > 0 ? Path.GetFullPath(path, roots[0]) : path;
-        return roots.Any(root => Closed(Real(full)).StartsWith(Closed(Real(root)), StringComparison.Ordinal))
+        return roots.Any(root => WithTrailingSeparator(RealPath(full)).StartsWith(WithTrailingSeparator(RealPath(root)), StringComparison.Ordinal))
             ? full
             : throw new ConnectorException($"{path} is outside of what connectors may use, [{string.Join(", ", roots)}]: see the worker's {setting}");
 
-        static string Closed(string folder) => Path.EndsInDirectorySeparator(folder) ? folder : folder + Path.DirectorySeparatorChar;
+        static string WithTrailingSeparator(string folder) => Path.EndsInDirectorySeparator(folder) ? folder : folder + Path.DirectorySeparatorChar;
     }
 
     /// <summary>Resolves symbolic links one component at a time, as the OS does: <c>..</c> after a link is the parent of its target.</summary>
-    private static string Real(string path, int links = 0)
+    private static string RealPath(string path, int links = 0)
     {
         const int LinksMax = 40;
         var real = Path.GetPathRoot(path)!;
@@ -102,14 +102,14 @@ public sealed partial class ConnectorSettings(IReadOnlyDictionary<string, string
         {
             var next = new FileInfo(Path.Combine(real, part));
             real = next.LinkTarget is not { } target ? next.FullName
-                : links < LinksMax ? Real(Path.Combine(real, target), links + 1)
+                : links < LinksMax ? RealPath(Path.Combine(real, target), links + 1)
                 : throw new ConnectorException($"{path} leads through more than {LinksMax} links");
         }
 
         return real;
     }
 
-    private string ReadSecret(string place, string name) => place switch
+    private string ReadSecret(string provider, string name) => provider switch
     {
         "file" => SecretPath(name) is var file && File.Exists(file) ? File.ReadAllText(file).TrimEnd('\r', '\n') : throw new ConnectorException($"the worker has no file {file}"),
         _ when !name.StartsWith(VariablePrefix, StringComparison.Ordinal) => throw new ConnectorException($"{{env:{name}}}: connectors get only variables whose names begin with {VariablePrefix}"),

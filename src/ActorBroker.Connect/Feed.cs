@@ -16,11 +16,11 @@ internal sealed class Feed<T> : IAsyncDisposable
 
     /// <returns>Whether an item is ready for <see cref="Take"/>.</returns>
     /// <exception cref="ConnectorException">The enumeration has ended.</exception>
-    public async ValueTask<bool> WaitAsync(TimeSpan patience)
+    public async ValueTask<bool> WaitAsync(TimeSpan timeout)
     {
         _end.Token.ThrowIfCancellationRequested();
         _next ??= _items.MoveNextAsync().AsTask();
-        if (!_next.IsCompleted && patience > TimeSpan.Zero) await Task.WhenAny(_next.WaitAsync(patience, _clock));
+        if (!_next.IsCompleted && timeout > TimeSpan.Zero) await Task.WhenAny(_next.WaitAsync(timeout, _clock));
         return _next.IsCompleted && (await _next ? true : throw new ConnectorException("the server closed the connection"));
     }
 

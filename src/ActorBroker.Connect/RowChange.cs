@@ -42,7 +42,7 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
     internal bool HasFixedFields => IsOfDatabase || Types.Count > 0;
 
     /// <summary>Appends underscores to the fields whose names a sink or its target reserves.</summary>
-    internal RowChange Sparing(params ReadOnlySpan<string> names)
+    internal RowChange RenameReserved(params ReadOnlySpan<string> names)
     {
         var row = this;
         foreach (var name in names)
@@ -53,7 +53,7 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
                 free += "_";
             }
 
-            if (free != name) row = row.Renaming(name, free);
+            if (free != name) row = row.RenameField(name, free);
         }
 
         return row;
@@ -136,7 +136,7 @@ public sealed record RowChange(ConsumeResult<byte[], byte[]> Record, RowAction A
                 : Utf8.IsValid(key) && !key.Contains((byte)0) ? Encoding.UTF8.GetString(key) : $"\\x{Convert.ToHexStringLower(key)}",
         };
 
-    private RowChange Renaming(string old, string name)
+    private RowChange RenameField(string old, string name)
     {
         foreach (var fields in (ReadOnlySpan<JsonObject>)[Key, Fields, Before ?? []])
         {

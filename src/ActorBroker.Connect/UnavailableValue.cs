@@ -7,7 +7,7 @@ namespace ActorBroker.Connect;
 /// <summary>Debezium's default placeholder for a large value that an update has not changed.</summary>
 internal static class UnavailableValue
 {
-    private const string Text = OwnNames.Prefix + "debezium_unavailable_value";
+    private const string Text = InternalNames.Prefix + "debezium_unavailable_value";
     private static readonly string Base64 = Convert.ToBase64String(Encoding.ASCII.GetBytes(Text));
 
     /// <summary>In a UUID array: the name-based UUID of the text.</summary>

@@ -34,13 +34,13 @@ internal sealed class NodeHealthCheck(HostedNode node) : IAkkaHealthCheck
 /// <summary>Checks that a broker responds to the client.</summary>
 internal sealed class ClientHealthCheck : IAkkaHealthCheck
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(3);
 
     public async Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default)
     {
         try
         {
-            var cluster = await BrokerClient.Get(context.ActorSystem).Admin.DescribeClusterAsync(Patience, cancellationToken).ConfigureAwait(false);
+            var cluster = await BrokerClient.Get(context.ActorSystem).Admin.DescribeClusterAsync(RequestTimeout, cancellationToken).ConfigureAwait(false);
             return HealthCheckResult.Healthy($"{cluster.Nodes.Length} brokers of cluster {cluster.ClusterId} are known.");
         }
         catch (BrokerException cause)

@@ -23,12 +23,12 @@ internal sealed class HostedNode(BrokerNodeOptions options) : Setup
         var stopping = services.GetService<IHostApplicationLifetime>().ApplicationStopping;
         var node = await StartOnceAsync(stopping).ConfigureAwait(false);
         system.Log.Info("Broker node {0} serves clients at {1}; its data is in {2}.", node.NodeId, node.Bootstrap, node.DataFolder);
-        var kept = KeepAsync(system, node, stopping);
+        var supervising = SuperviseAsync(system, node, stopping);
         CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseActorSystemTerminate, "actorbroker-node", async () =>
         {
             // Stop the clients first. They belong to the system.
             await system.WhenTerminated.ConfigureAwait(false);
-            await kept.ConfigureAwait(false);
+            await supervising.ConfigureAwait(false);
             return Done.Instance;
         });
     }
@@ -52,7 +52,7 @@ internal sealed class HostedNode(BrokerNodeOptions options) : Setup
         }
     }
 
-    private async Task KeepAsync(ActorSystem system, BrokerNode node, CancellationToken stopping)
+    private async Task SuperviseAsync(ActorSystem system, BrokerNode node, CancellationToken stopping)
     {
         while (await Task.WhenAny(node.Ended, system.WhenTerminated).ConfigureAwait(false) == node.Ended && node.WasExpelled)
         {

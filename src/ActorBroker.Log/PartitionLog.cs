@@ -19,7 +19,7 @@ public sealed class PartitionLog : IDisposable
     private readonly TimestampSearch _search;
     private readonly List<StagedBatch> _staged = [];
     private readonly ILogFiles _files;
-    private CleanMarks? _marks;
+    private CleanerCheckpoint? _marks;
     private LogCleaning? _cleaning;
     private Offset _stagedEnd;
     private LeaderEpoch _stagedEpoch;
@@ -135,7 +135,7 @@ public sealed class PartitionLog : IDisposable
         var view = BatchView.Trust(batch.Span);
         if (batch.Length > Settings.SegmentBytes || before?.Length > Settings.SegmentBytes) return AppendResult.Refused(AppendVerdict.TooLargeForSegment);
         var time = Time();
-        var verdict = _producers.Judge(view, isAfterUnwritten, time.DeletionMs, Settings.ProducerExpiry, out var original);
+        var verdict = _producers.Validate(view, isAfterUnwritten, time.DeletionMs, Settings.ProducerExpiry, out var original);
         if (verdict == AppendVerdict.Duplicate) return new AppendResult(verdict, original.BaseOffset, original.LastOffset, original.Timestamp);
         if (verdict != AppendVerdict.Appended) return AppendResult.Refused(verdict);
         if (before is not null) Stage(before, epoch);
@@ -323,7 +323,7 @@ public sealed class PartitionLog : IDisposable
             _checkpoints.LowerRecoveryPoint(end);
             while (_segments.Active != segment) _segments.RemoveLast();
             _segments.TruncateActive(end, position);
-            ForgetWhatWasCut();
+            OnTruncated();
             _epochs.TruncateTo(end);
             _epochs.Save();
             ProducerReplay.Run(_segments, _snapshots, _producers, end, _clock, Settings, []);
@@ -444,7 +444,7 @@ public sealed class PartitionLog : IDisposable
         EnsureUsable();
         cleaning.Complete(step, FirstBatch, (covered, sizeInBytes) => Change(() =>
         {
-            new CleaningFiles(_files, Folder).PutInPlace([.. covered.Select(segment => segment.BaseOffset)], covered[^1].End);
+            new CleaningFiles(_files, Folder).Swap([.. covered.Select(segment => segment.BaseOffset)], covered[^1].End);
             _segments.Replace(covered, sizeInBytes, Settings);
             _reader.Forget();
         }));
@@ -454,7 +454,7 @@ public sealed class PartitionLog : IDisposable
     public void CompleteCleaning(LogCleaning cleaning)
     {
         EnsureUsable();
-        if (!cleaning.IsVoid) ChangeNotes(() => Marks.Cleaned(cleaning.End, cleaning.FirstTombstone, NowMs()));
+        if (!cleaning.IsVoid) ChangeSideFiles(() => Marks.Cleaned(cleaning.End, cleaning.FirstTombstone, NowMs()));
         _cleaning = null;
     }
 
@@ -483,7 +483,7 @@ public sealed class PartitionLog : IDisposable
             _segments.StartOver(at, Settings);
             Marks.Clear();
             if (_cleaning is { } cleaning) cleaning.IsVoid = true;
-            ForgetWhatWasCut();
+            OnTruncated();
             _epochs.Clear();
             if (before is { } epoch && at > Offset.Zero) _epochs.Assign(epoch, at + -1);
             _epochs.Save();
@@ -510,7 +510,7 @@ public sealed class PartitionLog : IDisposable
     {
         EnsureUsable();
         _flushes.Complete(ticket);
-        if (_flushes.IsPointDue(Settings)) ChangeNotes(_flushes.WritePoint);
+        if (_flushes.IsPointDue(Settings)) ChangeSideFiles(_flushes.WritePoint);
     }
 
     /// <summary>Makes everything written so far durable; blocks.</summary>
@@ -529,7 +529,7 @@ public sealed class PartitionLog : IDisposable
         if (!_hasCleanMarker)
         {
             Flush();
-            ChangeNotes(IsSmall ? NoteSmallClose : NoteCleanClose);
+            ChangeSideFiles(IsSmall ? WriteSmallClose : WriteCleanClose);
         }
 
         Waiting?.Save();
@@ -549,7 +549,7 @@ public sealed class PartitionLog : IDisposable
     private bool IsSmall => SizeInBytes < Settings.SmallLogBytes && _segments.Count == 1 && Offsets.Start == Offset.Zero
         && (_producers.Aborted?.Newest ?? Offset.None) == Offset.None;
 
-    private void NoteSmallClose()
+    private void WriteSmallClose()
     {
         if (_epochs.Count != (SizeInBytes > 0 ? 1 : 0) || _files.FileExists(_epochs.FilePath))
         {
@@ -560,7 +560,7 @@ public sealed class PartitionLog : IDisposable
         _checkpoints.WriteSmallClose(new SmallLogClose(Offsets.End, SizeInBytes, lastWriteMs));
     }
 
-    private void NoteCleanClose()
+    private void WriteCleanClose()
     {
         _segments.Active.FlushIndexes();
         _epochs.Save();
@@ -573,7 +573,7 @@ public sealed class PartitionLog : IDisposable
     }
 
     /// <summary>Created lazily, because most logs are never compacted.</summary>
-    private CleanMarks Marks => _marks ??= new CleanMarks(_files, Folder);
+    private CleanerCheckpoint Marks => _marks ??= new CleanerCheckpoint(_files, Folder);
 
     /// <summary>Batches that hold or release delayed records expire like transaction markers.</summary>
     private CleaningPlan? PlanCleaning(CleaningRules rules) => CleaningPlan.Of(
@@ -583,7 +583,7 @@ public sealed class PartitionLog : IDisposable
     {
         Check.That(view.BaseOffset == _stagedEnd);
         if (view.IsControl) WaitingRecords.Expect(this, _files, _clock, view);
-        _producers.Note(view, time, Settings);
+        _producers.Apply(view, time, Settings);
         _epochs.Assign(view.Epoch, view.BaseOffset);
         var staged = new StagedBatch(batch, view.BaseOffset, view.LastOffset, view.MaxTimestamp);
         _staged.Add(staged);
@@ -612,7 +612,7 @@ public sealed class PartitionLog : IDisposable
         KeepProducersBefore(_segments[_segments.IndexOf(newStart)].BaseOffset);
         WriteStart(newStart);
         Offsets.StartMovedTo(newStart);
-        _epochs.LiftStart(FirstBatch);    // replicas compare their logs before the first whole batch
+        _epochs.AdvanceStart(FirstBatch);    // replicas compare their logs before the first whole batch
         DeleteSegmentsBelowStart();
     }
 
@@ -645,7 +645,7 @@ public sealed class PartitionLog : IDisposable
         _snapshots.Write(_producers, Offsets.End);
     }
 
-    private void ForgetWhatWasCut()
+    private void OnTruncated()
     {
         _flushes.Forget();
         _reader.Forget();
@@ -673,7 +673,7 @@ public sealed class PartitionLog : IDisposable
     }
 
     /// <summary>Like <see cref="Change"/>, for checkpoints and other side files. After an I/O error the batches remain readable.</summary>
-    private void ChangeNotes(Action change)
+    private void ChangeSideFiles(Action change)
     {
         try
         {

@@ -46,7 +46,7 @@ public sealed record AccessRule(ResourceKind Resource, string Name, bool IsPrefi
     public const string Everybody = UserPrefix + Everything;
     public const string ClusterName = "kafka-cluster";
 
-    private const int LettersMax = 1000;
+    private const int LengthMax = 1000;
 
     private static readonly Dictionary<ResourceKind, AccessOperation[]> Operations = new()
     {
@@ -85,13 +85,13 @@ public sealed record AccessRule(ResourceKind Resource, string Name, bool IsPrefi
             return $"the cluster is called {ClusterName}";
         }
 
-        if (Name.Length is 0 or > LettersMax)
+        if (Name.Length is 0 or > LengthMax)
         {
-            return $"a resource's name has 1 to {LettersMax} characters";
+            return $"a resource's name has 1 to {LengthMax} characters";
         }
 
         var isUser = Principal.StartsWith(UserPrefix, StringComparison.Ordinal) && Principal.Length > UserPrefix.Length;
-        if (!isUser || Principal.Length > LettersMax)
+        if (!isUser || Principal.Length > LengthMax)
         {
             return $"'{Truncated(Principal)}' is not a principal: write {UserPrefix}NAME, or {Everybody} for all users";
         }
@@ -100,7 +100,7 @@ public sealed record AccessRule(ResourceKind Resource, string Name, bool IsPrefi
             ? $"'{Truncated(Host)}' is not an IP address: give one, or {Everything} for all hosts"
             : null;
 
-        static string Truncated(string text) => text.Length > LettersMax ? text[..LettersMax] : text;
+        static string Truncated(string text) => text.Length > LengthMax ? text[..LengthMax] : text;
     }
 
     /// <summary>Returns this ACL with its host address in canonical form.</summary>

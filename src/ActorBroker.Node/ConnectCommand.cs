@@ -28,8 +28,8 @@ internal static class ConnectCommand
             }
             catch (Exception cause) when (cause is NodeStartException or ConfigurationException)
             {
-                var told = cause is SettingsException setting ? NodeConfig.Unusable(setting, options(parsed)) : cause;
-                await errors.WriteLineAsync($"actorbroker-node: {told.Message}").ConfigureAwait(false);
+                var reported = cause is SettingsException setting ? NodeConfig.Unusable(setting, options(parsed)) : cause;
+                await errors.WriteLineAsync($"actorbroker-node: {reported.Message}").ConfigureAwait(false);
                 return 1;
             }
         });
@@ -38,24 +38,24 @@ internal static class ConnectCommand
 
     private static async Task RunAsync(BrokerNodeOptions options, string bootstrap, TextWriter output)
     {
-        using var end = new EndSignal();
-        var config = NodeConfig.Build(options with { Set = [.. options.Set, OwnClient.ContactPoints(bootstrap)] });
+        using var end = new ShutdownSignal();
+        var config = NodeConfig.Build(options with { Set = [.. options.Set, InternalClient.ContactPoints(bootstrap)] });
         var bucket = ObjectStoreSettings.Read(new SettingsReader(config, ObjectStoreSettings.Section)).Options;
         using var store = bucket.Url.Length > 0 ? ObjectStores.Open(bucket) : null;
         var settings = ConnectSettings.Read(config);
         using var catalog = settings.TableCatalog is { } external ? new ExternalCatalog(external) : null;
         var tables = store is null ? null
-            : new TableSite(store, Environment.ProcessorCount) { AfterCommit = catalog is null ? null : catalog.PublishAsync };
+            : new TableContext(store, Environment.ProcessorCount) { AfterCommit = catalog is null ? null : catalog.PublishAsync };
         var clock = new ClusterClock(TimeProvider.System, new ClockState(ClockSettings.Read(new SettingsReader(config, "broker.clock"))));
         using var following = clock.FollowAlone();
         var connect = TableConnector.AddTo(settings.ToOptions() with { Clock = clock }, tables);
-        await using (var client = new OwnClient(config, bootstrap, "connect"))
+        await using (var client = new InternalClient(config, bootstrap, "connect"))
         await using (ConnectWorker.Start(client.System, connect))
         {
-            await NodeHost.SayAsync(output, $"ready worker={connect.Worker} group={connect.Group} bootstrap={bootstrap}").ConfigureAwait(false);
+            await NodeHost.PrintAsync(output, $"ready worker={connect.Worker} group={connect.Group} bootstrap={bootstrap}").ConfigureAwait(false);
             await end.Given.ConfigureAwait(false);
         }
 
-        await NodeHost.SayAsync(output, $"stopped worker={connect.Worker}").ConfigureAwait(false);
+        await NodeHost.PrintAsync(output, $"stopped worker={connect.Worker}").ConfigureAwait(false);
     }
 }

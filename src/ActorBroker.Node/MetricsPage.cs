@@ -4,14 +4,14 @@ using System.Diagnostics.Metrics;
 namespace ActorBroker.Node;
 
 /// <summary>Renders the given meters in Prometheus' text format.</summary>
-/// <remarks>Thread-safe. Observable instruments are written straight into the page, so stale series disappear and nothing is kept between scrapes. Other instruments are aggregated in <see cref="ToldMetric"/>.</remarks>
+/// <remarks>Thread-safe. Observable instruments are written straight into the page, so stale series disappear and nothing is kept between scrapes. Other instruments are aggregated in <see cref="AggregatedMetric"/>.</remarks>
 internal sealed class MetricsPage : IDisposable
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
     private readonly MeterListener _listener = new();
     private readonly Lock _lock = new();
-    private ImmutableList<ToldMetric> _told = [];
+    private ImmutableList<AggregatedMetric> _aggregated = [];
     private PageWriter? _page;
     private MetricName? _last;
 
@@ -25,7 +25,7 @@ internal sealed class MetricsPage : IDisposable
                 listener.EnableMeasurementEvents(instrument, instrument.IsObservable ? MetricName.Of(instrument) : Begin(instrument));
             }
         };
-        _listener.MeasurementsCompleted = (_, state) => ImmutableInterlocked.Update(ref _told, static (told, ended) => told.RemoveAll(each => each == ended), state);
+        _listener.MeasurementsCompleted = (_, state) => ImmutableInterlocked.Update(ref _aggregated, static (aggregated, ended) => aggregated.RemoveAll(each => each == ended), state);
         _listener.SetMeasurementEventCallback<long>((_, value, tags, state) => Take(value, tags, state));
         _listener.SetMeasurementEventCallback<int>((_, value, tags, state) => Take(value, tags, state));
         _listener.SetMeasurementEventCallback<double>((_, value, tags, state) => Take(value, tags, state));
@@ -51,7 +51,7 @@ internal sealed class MetricsPage : IDisposable
             _page = null;
         }
 
-        foreach (var metric in Volatile.Read(ref _told))
+        foreach (var metric in Volatile.Read(ref _aggregated))
         {
             metric.Write(page);
         }
@@ -61,19 +61,19 @@ internal sealed class MetricsPage : IDisposable
 
     public void Dispose() => _listener.Dispose();
 
-    private ToldMetric Begin(Instrument instrument)
+    private AggregatedMetric Begin(Instrument instrument)
     {
-        var metric = new ToldMetric(instrument);
-        ImmutableInterlocked.Update(ref _told, static (told, added) => told.Add(added), metric);
+        var metric = new AggregatedMetric(instrument);
+        ImmutableInterlocked.Update(ref _aggregated, static (aggregated, added) => aggregated.Add(added), metric);
         return metric;
     }
 
     private void Take<T>(T value, ReadOnlySpan<KeyValuePair<string, object?>> tags, object? state)
         where T : struct, ISpanFormattable, IUtf8SpanFormattable, System.Numerics.INumber<T>
     {
-        if (state is ToldMetric told)
+        if (state is AggregatedMetric aggregated)
         {
-            told.Add(double.CreateChecked(value), tags);
+            aggregated.Add(double.CreateChecked(value), tags);
         }
         else if (state is MetricName name && _page is { } page)
         {

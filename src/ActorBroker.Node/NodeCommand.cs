@@ -55,7 +55,7 @@ internal static class NodeCommand
             Set = parsed.GetValue(set) ?? [],
         };
         root.SetAction((parsed, cancellation) => StartAsync(Options(parsed), output, errors));
-        root.Add(RescueCommand.Create(Options, output, errors));
+        root.Add(ForceNewQuorumCommand.Create(Options, output, errors));
         root.Add(ConnectCommand.Create(Options, output, errors));
         return root;
     }

@@ -11,26 +11,26 @@ internal static class NodeHost
     /// <exception cref="NodeStartException">The node cannot start, or keeps failing.</exception>
     public static async Task RunAsync(BrokerNodeOptions options, TextWriter output)
     {
-        using var end = new EndSignal();
+        using var end = new ShutdownSignal();
         try
         {
             var outage = new StrongBox<CausalEvent?>();
             var failures = new FailureBudget(TimeProvider.System);
             while (await RunOnceAsync(options, outage, failures, output, end).ConfigureAwait(false) is { } why)
             {
-                await SayAsync(output, why).ConfigureAwait(false);
+                await PrintAsync(output, why).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (end.Token.IsCancellationRequested)
         {
-            await SayAsync(output, "stopped before it was ready").ConfigureAwait(false);
+            await PrintAsync(output, "stopped before it was ready").ConfigureAwait(false);
         }
     }
 
     /// <param name="outage">The outage that ended the previous run, which could not be recorded then.</param>
     /// <returns>The reason to restart, or null if a stop was requested.</returns>
     private static async Task<string?> RunOnceAsync(
-        BrokerNodeOptions options, StrongBox<CausalEvent?> outage, FailureBudget failures, TextWriter output, EndSignal end)
+        BrokerNodeOptions options, StrongBox<CausalEvent?> outage, FailureBudget failures, TextWriter output, ShutdownSignal end)
     {
         NodeHttpServer? health = null;
         try
@@ -43,21 +43,21 @@ internal static class NodeHost
             var wasExpelled = false;
             await using (node.ConfigureAwait(false))
             {
-                await using var companions = new NodeCompanions(node, health, connect!);
+                await using var companions = new EmbeddedServices(node, health, connect!);
                 var http = health is null ? "" : $" http={health.Address}{ConsoleOf(node.Settings, health.Address)}";
-                var told = string.Join(',', node.Advertised);
-                var advertised = told == node.Bootstrap ? "" : $" advertised={told}";
-                await SayAsync(output, $"ready node={node.NodeId} kafka={node.Bootstrap}{advertised} akka={node.AkkaAddress}{http} data={node.DataFolder}").ConfigureAwait(false);
+                var addresses = string.Join(',', node.Advertised);
+                var advertised = addresses == node.Bootstrap ? "" : $" advertised={addresses}";
+                await PrintAsync(output, $"ready node={node.NodeId} kafka={node.Bootstrap}{advertised} akka={node.AkkaAddress}{http} data={node.DataFolder}").ConfigureAwait(false);
                 if (outage.Value is { } before)
                 {
-                    node.Services.Events?.GoOnAfter(before);
+                    node.Services.Events?.AddPreviousOutage(before);
                 }
 
                 await Task.WhenAny(end.Given, node.Ended).ConfigureAwait(false);
                 (wasExpelled, outage.Value) = (node.WasExpelled, node.Services.Events?.Outage);
             }
 
-            await SayAsync(output, $"stopped node={node.NodeId}").ConfigureAwait(false);
+            await PrintAsync(output, $"stopped node={node.NodeId}").ConfigureAwait(false);
             return WhyRestart(node.Failure, wasExpelled, end.Token.IsCancellationRequested, failures);
         }
         finally
@@ -138,7 +138,7 @@ internal static class NodeHost
         return settings.HttpHasConsole ? $" console={(settings.HttpUsesTls ? "https" : "http")}://{place}/console/" : "";
     }
 
-    public static async Task SayAsync(TextWriter output, string line)
+    public static async Task PrintAsync(TextWriter output, string line)
     {
         await output.WriteLineAsync(line).ConfigureAwait(false);
         await output.FlushAsync(CancellationToken.None).ConfigureAwait(false);

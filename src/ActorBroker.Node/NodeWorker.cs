@@ -16,7 +16,7 @@ internal sealed class NodeWorker : IAsyncDisposable
     private IAsyncDisposable? _worker;
     private ExternalCatalog? _catalog;
 
-    public NodeWorker(BrokerNode node, OwnClient client, ConnectSettings settings) => _started = Task.WhenAll(
+    public NodeWorker(BrokerNode node, InternalClient client, ConnectSettings settings) => _started = Task.WhenAll(
         TableWatch.RunAsync(node, client, settings.Group, _end.Token),
         settings.IsEnabled ? StartWhenNeededAsync(node, settings.Group, () => Start(node, client, settings)) : Task.CompletedTask);
 
@@ -29,12 +29,12 @@ internal sealed class NodeWorker : IAsyncDisposable
         _end.Dispose();
     }
 
-    private ConnectWorker Start(BrokerNode node, OwnClient client, ConnectSettings settings)
+    private ConnectWorker Start(BrokerNode node, InternalClient client, ConnectSettings settings)
     {
         _catalog = settings.TableCatalog is { } external ? new ExternalCatalog(external) : null;
 
         // Tables leave at least half of the cores to the broker.
-        var tables = new TableSite(node.Bucket.Store, Math.Clamp(Environment.ProcessorCount / 2, 1, 4))
+        var tables = new TableContext(node.Bucket.Store, Math.Clamp(Environment.ProcessorCount / 2, 1, 4))
         {
             AfterCommit = _catalog is null ? null : _catalog.PublishAsync,
             WhyUnusable = () => node.Bucket.IsShared || node.Metadata.Current.Nodes.Count <= 1 ? null : NodeBucket.NotShared,
@@ -45,7 +45,7 @@ internal sealed class NodeWorker : IAsyncDisposable
 
     private async Task StartWhenNeededAsync(BrokerNode node, string group, Func<IAsyncDisposable> start)
     {
-        await node.AwaitTopicAsync(OwnNames.ConnectorDescriptionsOf(group), _end.Token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await node.AwaitTopicAsync(InternalNames.ConnectorDescriptionsOf(group), _end.Token).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             _worker = start();

@@ -86,7 +86,7 @@ internal sealed class PageWriter : IDisposable
             return;
         }
 
-        MakeRoom(NumberBytesMax);
+        EnsureCapacity(NumberBytesMax);
         value.TryFormat(_bytes.AsSpan(_length), out var written, default, CultureInfo.InvariantCulture);
         _length += written;
     }
@@ -100,11 +100,11 @@ internal sealed class PageWriter : IDisposable
 
     private void Write(string text)
     {
-        MakeRoom(Encoding.UTF8.GetMaxByteCount(text.Length));
+        EnsureCapacity(Encoding.UTF8.GetMaxByteCount(text.Length));
         _length += Encoding.UTF8.GetBytes(text, _bytes.AsSpan(_length));
     }
 
-    private void MakeRoom(int bytes)
+    private void EnsureCapacity(int bytes)
     {
         if (_bytes.Length - _length >= bytes)
         {

@@ -17,7 +17,7 @@ internal static class TableWatch
     /// <summary>A connector that was deleted while its table is enabled comes back: retention would wait for it forever.</summary>
     private const int PollsPerRecheck = 60;
 
-    public static async Task RunAsync(BrokerNode node, OwnClient client, string group, CancellationToken ct)
+    public static async Task RunAsync(BrokerNode node, InternalClient client, string group, CancellationToken ct)
     {
         var (seen, lastProblem) = ((ClusterImage?)null, "");
         HashSet<(string, Guid)> enabled = [], ensured = [];
@@ -48,6 +48,6 @@ internal static class TableWatch
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static Task EnsureAsync(OwnClient client, string group, HashSet<(string, Guid)> topics, CancellationToken ct) =>
+    private static Task EnsureAsync(InternalClient client, string group, HashSet<(string, Guid)> topics, CancellationToken ct) =>
         TableConnector.EnsureAsync(new ConnectorCatalog(client.Client, group), topics, ct);
 }

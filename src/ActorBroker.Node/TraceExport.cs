@@ -25,14 +25,14 @@ internal static class TraceExport
             .AddSource(BrokerNode.ActivitySourceName)
             .SetResourceBuilder(resource)
             .SetSampler(new TraceIdRatioBasedSampler(settings.SampleRatio))    // by the trace's id: all nodes choose the same
-            .AddProcessor(new BatchActivityExportProcessor(new TellingExporter(options, node.System.Log), scheduledDelayMilliseconds: 1000))
+            .AddProcessor(new BatchActivityExportProcessor(new LoggingExporter(options, node.System.Log), scheduledDelayMilliseconds: 1000))
             .Build();
     }
 
     /// <summary>Logs export failures, which OpenTelemetry hides.</summary>
-    private sealed class TellingExporter(OtlpExporterOptions options, ILoggingAdapter log) : OtlpTraceExporter(options)
+    private sealed class LoggingExporter(OtlpExporterOptions options, ILoggingAdapter log) : OtlpTraceExporter(options)
     {
-        private readonly LogGate _lines = new(TimeProvider.System, TimeSpan.FromMinutes(1));
+        private readonly LogRateLimiter _lines = new(TimeProvider.System, TimeSpan.FromMinutes(1));
         private readonly string _receiver = options.Endpoint.Authority;
 
         public override ExportResult Export(in Batch<Activity> activityBatch)
@@ -40,7 +40,7 @@ internal static class TraceExport
             var result = base.Export(activityBatch);
             if (result == ExportResult.Failure && _lines.TryPass(out var held))
             {
-                log.Warning("Spans are lost: {0} does not accept them. Is an OTLP receiver there, with this protocol (broker.traces)?{1}", _receiver, LogGate.More(held));
+                log.Warning("Spans are lost: {0} does not accept them. Is an OTLP receiver there, with this protocol (broker.traces)?{1}", _receiver, LogRateLimiter.More(held));
             }
 
             return result;

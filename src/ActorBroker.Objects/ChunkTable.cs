@@ -27,7 +27,7 @@ internal sealed class Chunk(long number, ObjectRef source, long start, int lengt
     public int Pins { get; set; } = 1;
 
     /// <summary>The chunk's node in the LRU list. Null once it is dropped.</summary>
-    public LinkedListNode<Chunk>? Place { get; set; }
+    public LinkedListNode<Chunk>? LruNode { get; set; }
 }
 
 /// <summary>Decides which chunks <see cref="ObjectCache"/> keeps and downloads. It does no I/O, so its lock is held briefly.</summary>
@@ -118,11 +118,11 @@ internal sealed class ChunkTable(ObjectCacheSettings settings)
     {
         lock (_lock)
         {
-            if (chunk.Place is { } place)
+            if (chunk.LruNode is { } node)
             {
-                _leastRecentFirst.Remove(place);
+                _leastRecentFirst.Remove(node);
                 _chunks.Remove((chunk.Source, chunk.Start));
-                chunk.Place = null;
+                chunk.LruNode = null;
                 ReleaseIfUnused(chunk);
             }
         }
@@ -130,7 +130,7 @@ internal sealed class ChunkTable(ObjectCacheSettings settings)
 
     private void ReleaseIfUnused(Chunk chunk)
     {
-        if (chunk is { Pins: 0, Place: null })
+        if (chunk is { Pins: 0, LruNode: null })
         {
             Bytes -= chunk.Cost;
             Evicted.Enqueue(chunk);
@@ -141,8 +141,8 @@ internal sealed class ChunkTable(ObjectCacheSettings settings)
     {
         if (_chunks.TryGetValue((source, start), out var chunk))
         {
-            _leastRecentFirst.Remove(chunk.Place!);
-            _leastRecentFirst.AddLast(chunk.Place!);
+            _leastRecentFirst.Remove(chunk.LruNode!);
+            _leastRecentFirst.AddLast(chunk.LruNode!);
         }
 
         return chunk;
@@ -151,14 +151,14 @@ internal sealed class ChunkTable(ObjectCacheSettings settings)
     private Chunk? Add(ObjectRef source, long start)
     {
         var chunk = new Chunk(_nextNumber++, source, start, (int)Math.Min(settings.ChunkBytes, source.Length - start));
-        for (var place = _leastRecentFirst.First; Bytes + chunk.Cost > settings.BytesMax;)
+        for (var node = _leastRecentFirst.First; Bytes + chunk.Cost > settings.BytesMax;)
         {
-            if (place is null)
+            if (node is null)
             {
                 return null;
             }
 
-            (var oldest, place) = (place.Value, place.Next);
+            (var oldest, node) = (node.Value, node.Next);
             if (oldest.Pins == 0)
             {
                 Drop(oldest);
@@ -166,7 +166,7 @@ internal sealed class ChunkTable(ObjectCacheSettings settings)
         }
 
         Bytes += chunk.Cost;
-        chunk.Place = _leastRecentFirst.AddLast(chunk);
+        chunk.LruNode = _leastRecentFirst.AddLast(chunk);
         _chunks.Add((source, start), chunk);
         _queued.Enqueue(chunk);
         return chunk;

@@ -84,7 +84,7 @@ internal sealed class QueryRun(CommandContext context, ITableSource source, stri
         if (stored is null) await context.Io.WarnAsync($"topic {topic.Name} has no table (table.enable): reading all that its log retains");
 
         using var store = new OverlayStore(stored, _cache, scratch);
-        var (site, clock) = (new TableSite(store), context.Io.Clock);
+        var (site, clock) = (new TableContext(store), context.Io.Clock);
         using var table = stored is null
             ? TableWriter.Create(site, await TableOptions.ReadAsync(context.Admin, topic.Name, topic.Id, Ct), clock)
             : await TableWriter.OpenAsync(site, stored.MetadataUrl, clock, Ct);

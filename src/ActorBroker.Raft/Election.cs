@@ -9,7 +9,7 @@ internal sealed class Election
     private readonly RaftState _state;
     private ImmutableArray<ReplicaId> _granted = [];
     private ImmutableArray<ReplicaId> _grantedSurely = [];
-    private int _waited;
+    private int _elapsedTicks;
     private int _timeout;
     private int _sinceLeader;
     private bool _isTransfer;
@@ -19,70 +19,70 @@ internal sealed class Election
     {
         _state = state;
         // A restarted replica does not know when it last had contact with a leader, so it assumes that this was just now. The leader's lease depends on that. Only a replica that has been the sole voter since the group was created can skip the timeout. One that became the sole voter by a membership change may still have a leader that is about to leave.
-        StartWaiting();
+        ResetTimeout();
         if (state.Epoch == 0)
         {
             _sinceLeader = state.Options.ElectionTicksMin;    // a new replica has never had a leader
         }
 
-        if (state.Memberships.HadNoVoterBut(state.Self) && (state.Vote is null || state.Vote == state.Self))
+        if (state.Memberships.WasAlwaysSoleVoter(state.Self) && (state.Vote is null || state.Vote == state.Self))
         {
             _timeout = 1;
         }
     }
 
-    private bool HearsLeader => _state.Role == RaftRole.Leader || _sinceLeader < _state.Options.ElectionTicksMin;
+    private bool HasLeaderContact => _state.Role == RaftRole.Leader || _sinceLeader < _state.Options.ElectionTicksMin;
 
     /// <summary>Records contact with the current leader and resets the election timeout.</summary>
-    public void HeardLeader()
+    public void OnLeaderContact()
     {
         _sinceLeader = 0;
-        StartWaiting();
+        ResetTimeout();
     }
 
     /// <summary>This replica has stepped down, so leader stickiness no longer withholds its vote.</summary>
     public void SteppedDown()
     {
         _sinceLeader = _state.Options.ElectionTicksMin;
-        StartWaiting();
+        ResetTimeout();
     }
 
     /// <returns>Whether this replica is elected.</returns>
-    public bool Tick(bool mayStand)
+    public bool Tick(bool mayCampaign)
     {
-        _waited++;
+        _elapsedTicks++;
         _sinceLeader++;
-        return mayStand && _waited >= _timeout && StandNow();
+        return mayCampaign && _elapsedTicks >= _timeout && CampaignNow();
     }
 
     /// <summary>Starts a pre-vote without waiting for the election timeout.</summary>
     /// <returns>Whether this replica is elected.</returns>
-    public bool StandNow() => _state.MayStand && _state.StartingOver is null && AskAround();
+    public bool CampaignNow() => _state.MayCampaign && _state.StartingOver is null && BecomePreCandidate();
 
     /// <summary>Starts an election at once and without a pre-vote, as requested by <see cref="TimeoutNow"/>.</summary>
     /// <returns>Whether this replica is elected.</returns>
-    public bool StandForTransfer() => Stand(isTransfer: true);
+    public bool CampaignForTransfer() => BecomeCandidate(isTransfer: true);
 
     public void OnRequest(VoteRequest request)
     {
         Check.That(request.ForEpoch == (request.IsPreVote ? request.Epoch + 1 : request.Epoch));
-        if (_state.Leader == request.From && (_state.IsQuiet ? request.ForEpoch : request.Epoch) > _state.Epoch)
+        if (_state.Leader == request.From && (_state.IsQuiesced ? request.ForEpoch : request.Epoch) > _state.Epoch)
         {
             // The leader has stepped down. A quiesced replica expects no heartbeats, so it would not notice otherwise.
-            _state.IsQuiet = false;
+            _state.IsQuiesced = false;
             _sinceLeader = _state.Options.ElectionTicksMin;
         }
 
         if (request.IsPreVote)
         {
-            Answer(request, request.ForEpoch > _state.Epoch && !HearsLeader && IsUpToDate(request));
+            Respond(request, request.ForEpoch > _state.Epoch && !HasLeaderContact && IsUpToDate(request));
             return;
         }
 
-        if (HearsLeader && !request.IsTransfer)
+        if (HasLeaderContact && !request.IsTransfer)
         {
             // Do not even adopt the epoch: a replica that returns from a network partition must not depose a working leader.
-            Answer(request, isGranted: false);
+            Respond(request, isGranted: false);
             return;
         }
 
@@ -91,21 +91,21 @@ internal sealed class Election
             FollowEpoch(request.Epoch);
         }
 
-        var isFree = (_state.Vote is null || _state.Vote == request.From)
+        var canVote = (_state.Vote is null || _state.Vote == request.From)
             && _state.Leader is null && _state.Role is RaftRole.Follower or RaftRole.Learner or RaftRole.PreCandidate;
-        var isGranted = request.Epoch == _state.Epoch && isFree && IsUpToDate(request);
+        var isGranted = request.Epoch == _state.Epoch && canVote && IsUpToDate(request);
         if (isGranted)
         {
             _state.VoteFor(request.From);
-            _state.Rest(leader: null);
-            StartWaiting();
+            _state.BecomeFollower(leader: null);
+            ResetTimeout();
         }
         else if (_state.Options.RetriesSplitVotes && _state.Role == RaftRole.Candidate && request.Epoch == _state.Epoch && Outranks(request))
         {
-            _timeout = Math.Min(_timeout, _waited + _state.Options.HeartbeatTicks);
+            _timeout = Math.Min(_timeout, _elapsedTicks + _state.Options.HeartbeatTicks);
         }
 
-        Answer(request, isGranted);
+        Respond(request, isGranted);
     }
 
     /// <returns>Whether this replica is elected.</returns>
@@ -119,40 +119,40 @@ internal sealed class Election
             return false;
         }
 
-        Take(response.From, response.MayLackTail, response.LossEpoch);
-        return Count();
+        RecordVote(response.From, response.MayLackTail, response.LossEpoch);
+        return TallyVotes();
     }
 
     /// <summary>Adopts a later epoch, and steps down if this replica was the leader.</summary>
     public void FollowEpoch(int epoch)
     {
-        var hasLed = _state.Role == RaftRole.Leader;
+        var wasLeader = _state.Role == RaftRole.Leader;
         _state.FollowEpoch(epoch);
-        if (hasLed)
+        if (wasLeader)
         {
             SteppedDown();
         }
     }
 
-    private bool AskAround()
+    private bool BecomePreCandidate()
     {
         _state.SetRole(RaftRole.PreCandidate, null);
-        return Canvass(isPreVote: true, isTransfer: false);
+        return RequestVotes(isPreVote: true, isTransfer: false);
     }
 
-    private bool Stand(bool isTransfer)
+    private bool BecomeCandidate(bool isTransfer)
     {
-        _state.StandInNextEpoch();
-        return Canvass(isPreVote: false, isTransfer);
+        _state.BecomeCandidate();
+        return RequestVotes(isPreVote: false, isTransfer);
     }
 
-    private bool Canvass(bool isPreVote, bool isTransfer)
+    private bool RequestVotes(bool isPreVote, bool isTransfer)
     {
-        StartWaiting();
+        ResetTimeout();
         _isTransfer = isTransfer;
         (_granted, _grantedSurely) = ([], []);
-        Take(_state.Self, _state.Power.MayLackTail, _state.Power.Epoch);
-        if (Count())
+        RecordVote(_state.Self, _state.Power.MayLackTail, _state.Power.Epoch);
+        if (TallyVotes())
         {
             return true;
         }
@@ -169,7 +169,7 @@ internal sealed class Election
         return false;
     }
 
-    private void Take(ReplicaId voter, bool mayLackTail, int lossEpoch)
+    private void RecordVote(ReplicaId voter, bool mayLackTail, int lossEpoch)
     {
         _granted = _granted.Add(voter);
         _lossEpoch = Math.Max(_lossEpoch, lossEpoch);
@@ -181,7 +181,7 @@ internal sealed class Election
 
     /// <summary>Advances if the votes suffice: from pre-candidate to candidate, or from candidate to leader.</summary>
     /// <remarks>A majority of voters that still have all entries they acknowledged holds every committed entry. Without such a majority, all voters must grant their votes, which elects the most up-to-date surviving log.</remarks>
-    private bool Count()
+    private bool TallyVotes()
     {
         var voters = _state.Memberships.Current.Voters;
         var isSure = voters.Count(_grantedSurely.Contains) >= Quorum.Of(voters.Length);
@@ -192,7 +192,7 @@ internal sealed class Election
 
         if (_state.Role != RaftRole.Candidate)
         {
-            return Stand(isTransfer: false);
+            return BecomeCandidate(isTransfer: false);
         }
 
         _state.FollowLoss(_lossEpoch);
@@ -213,12 +213,12 @@ internal sealed class Election
         request.LastEpoch > _state.Log.LastEpoch
         || (request.LastEpoch == _state.Log.LastEpoch && request.EndOffset >= _state.Log.End);
 
-    private void Answer(VoteRequest request, bool isGranted) => _state.Send(new VoteResponse(
+    private void Respond(VoteRequest request, bool isGranted) => _state.Send(new VoteResponse(
         _state.Self, request.From, _state.Epoch, request.ForEpoch, request.IsPreVote, isGranted, _state.Power.MayLackTail, _state.Power.Epoch));
 
-    private void StartWaiting()
+    private void ResetTimeout()
     {
-        _waited = 0;
+        _elapsedTicks = 0;
         _timeout = _state.Random.Next(_state.Options.ElectionTicksMin, _state.Options.ElectionTicksMax);
     }
 }

@@ -91,9 +91,9 @@ public sealed class EpochHistory
     /// <summary>Replaces all entries with the history of another log.</summary>
     public void Replace(IEnumerable<EpochStart> entries)
     {
-        var others = new EpochHistory(entries);
+        var replacement = new EpochHistory(entries);
         _entries.Clear();
-        _entries.AddRange(others._entries);
+        _entries.AddRange(replacement._entries);
     }
 
     /// <summary>The entries that cover records before <paramref name="end"/>.</summary>

@@ -20,16 +20,16 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
     public long Next { get; private set; } = next;
 
     /// <summary>The leader's tick when the follower's last response arrived.</summary>
-    public long HeardAt { get; private set; } = now;
+    public long LastContactAt { get; private set; } = now;
 
     /// <summary>The leader's tick when it sent the latest request that the follower has responded to.</summary>
-    public long AnsweredAt { get; private set; } = -1;
+    public long ConfirmedAt { get; private set; } = -1;
 
     /// <summary>The follower's power-loss count, once it has recovered all entries that it may have acknowledged before; otherwise 0.</summary>
     public int RegainedAfter => MatchEnd >= _acknowledgedMax ? _powerCuts : 0;
 
     /// <summary>Whether the follower reported in its last response that it is quiesced.</summary>
-    public bool IsQuiet { get; set; }
+    public bool IsQuiesced { get; set; }
 
     /// <summary>Whether the caller is reading entries for this follower.</summary>
     public bool IsReading => _readId >= 0;
@@ -37,10 +37,10 @@ internal sealed class FollowerProgress(ReplicaId id, long next, long now)
     /// <summary>The index at which the current read starts.</summary>
     public long ReadFrom { get; private set; }
 
-    public void Heard(long now, long sentAt)
+    public void RecordResponse(long now, long sentAt)
     {
         Check.AtMost(sentAt, now);
-        (HeardAt, AnsweredAt) = (now, Math.Max(AnsweredAt, sentAt));
+        (LastContactAt, ConfirmedAt) = (now, Math.Max(ConfirmedAt, sentAt));
     }
 
     /// <summary>Resets the progress if the follower reports a new power loss, because entries that it acknowledged earlier may be lost.</summary>

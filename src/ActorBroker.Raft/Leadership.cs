@@ -22,8 +22,8 @@ internal sealed class Leadership
     private readonly Election _election;
     private readonly Replication _replication;
     private readonly LeadershipTransfer _transfer;
-    private readonly Quietness _quietness;
-    private long _awakeSince;
+    private readonly Quiescence _quiescence;
+    private long _activeSince;
     private long _epochStart;
     private long[] _values = [];
 
@@ -32,35 +32,35 @@ internal sealed class Leadership
         (_state, _election) = (state, election);
         _replication = new Replication(state);
         _transfer = new LeadershipTransfer(state, _replication);
-        _quietness = new Quietness(state, _replication, _transfer);
+        _quiescence = new Quiescence(state, _replication, _transfer);
     }
 
     public Replication Replication => _replication;
 
-    public bool TakesProposals => !_transfer.IsUnderWay;
+    public bool AcceptsProposals => !_transfer.IsInProgress;
 
     /// <summary>Becomes leader after an election. A no-op is appended only if the log has entries that are not known to be committed.</summary>
     public void Begin()
     {
-        Check.That(_state.Role == RaftRole.Candidate && _state.MayStand);
-        TakeOffice(isFirstLife: true);
+        Check.That(_state.Role == RaftRole.Candidate && _state.MayCampaign);
+        BecomeLeader(isNewEpoch: true);
         _replication.Heartbeat();
     }
 
     /// <summary>Becomes leader in the epoch of the stored vote, without an election.</summary>
     public void Resume()
     {
-        var isAlone = _state.Memberships.Current.Voters.Length == 1;
+        var isSoleVoter = _state.Memberships.Current.Voters.Length == 1;
         Check.That(_state.IsUntouched && _state.Vote == _state.Self && _state.IsVoter && _state.StartingOver is null && !_state.Power.MayLackTail);
-        Check.That(isAlone || _state.Log.LastEpoch < _state.Epoch);    // with other voters, it must not have led this epoch before
-        TakeOffice(isFirstLife: !isAlone);
-        if (!isAlone && _state.Log.End == 0)
+        Check.That(isSoleVoter || _state.Log.LastEpoch < _state.Epoch);    // with other voters, it must not have led this epoch before
+        BecomeLeader(isNewEpoch: !isSoleVoter);
+        if (!isSoleVoter && _state.Log.End == 0)
         {
-            _replication.AllAreEmpty();
-            _state.IsQuiet = _state.Options.QuietTicks > 0;
+            _replication.AssumeEmptyLogs();
+            _state.IsQuiesced = _state.Options.QuietTicks > 0;
         }
 
-        if (!_state.IsQuiet)
+        if (!_state.IsQuiesced)
         {
             _replication.Heartbeat();
         }
@@ -72,18 +72,18 @@ internal sealed class Leadership
         Check.That(_state.IsUntouched && _state.Vote == _state.Self && _state.IsVoter);
         Check.That(_state.StartingOver is null && !_state.Power.MayLackTail);
         _state.Now = ticks + 1;
-        TakeOffice(isFirstLife: true);
+        BecomeLeader(isNewEpoch: true);
     }
 
-    private void TakeOffice(bool isFirstLife)
+    private void BecomeLeader(bool isNewEpoch)
     {
-        _awakeSince = _state.Now;
+        _activeSince = _state.Now;
         _epochStart = _state.Log.Epochs.EndOf(_state.Epoch - 1, _state.Log.End).EndOffset;
-        _replication.Begin(isFirstLife);
+        _replication.Begin(isNewEpoch);
         _transfer.BeginEpoch();
-        _quietness.Begin();
+        _quiescence.ResetIdleTime();
         _state.SetRole(RaftRole.Leader, _state.Self);
-        if (_state.Memberships.HadNoVoterBut(_state.Self))
+        if (_state.Memberships.WasAlwaysSoleVoter(_state.Self))
         {
             // No leader was or will be elected without this replica's vote, so no other log has an entry that could overwrite one of these.
             _state.CommitTo(_state.Log.Durable);
@@ -100,35 +100,35 @@ internal sealed class Leadership
     public void Tick(bool mayStepDown)
     {
         _transfer.Tick();
-        if (mayStepDown && _state.Now - Math.Max(HeardByMajority(), _awakeSince) >= _state.Options.ElectionTicksMin)
+        if (mayStepDown && _state.Now - Math.Max(LastMajorityContact(), _activeSince) >= _state.Options.ElectionTicksMin)
         {
             StepDown();
             return;
         }
 
-        _quietness.Tick();
-        if ((_state.Now - _awakeSince) % _state.Options.HeartbeatTicks == 0)
+        _quiescence.Tick();
+        if ((_state.Now - _activeSince) % _state.Options.HeartbeatTicks == 0)
         {
             _replication.Heartbeat();
-            _quietness.EndWhenAllKnow();
+            _quiescence.TryQuiesce();
         }
     }
 
     /// <summary>Ends quiescence, or restarts the idle time that leads to it.</summary>
-    public void Wake()
+    public void Activate()
     {
-        _quietness.Begin();
-        if (_state.IsQuiet)
+        _quiescence.ResetIdleTime();
+        if (_state.IsQuiesced)
         {
             // No ticks were counted while quiesced. Responses to earlier requests must not extend the lease, and check-quorum starts from now.
-            _awakeSince = ++_state.Now;
-            _state.IsQuiet = false;
+            _activeSince = ++_state.Now;
+            _state.IsQuiesced = false;
         }
     }
 
     public void Announce()
     {
-        if (!_state.IsQuiet)
+        if (!_state.IsQuiesced)
         {
             _replication.Heartbeat();
         }
@@ -137,12 +137,12 @@ internal sealed class Leadership
     public ProposeResult Propose(int recordCount)
     {
         Check.That(recordCount > 0);
-        if (_transfer.IsUnderWay)
+        if (_transfer.IsInProgress)
         {
             return new ProposeResult(ProposeOutcome.Transferring, -1, _state.Epoch);
         }
 
-        Wake();
+        Activate();
         var baseOffset = _state.Log.OffsetAt(_state.Log.End);
         _state.Log.Append(_state.Epoch, _state.Log.End + recordCount);
         _state.Emit(new AppendProposed(baseOffset, baseOffset + recordCount, _state.Epoch));
@@ -152,7 +152,7 @@ internal sealed class Leadership
 
     public long ProposeNoOp()
     {
-        Wake();
+        Activate();
         var index = _state.Log.End;
         AppendControl(null);
         _replication.SendNew();
@@ -169,13 +169,13 @@ internal sealed class Leadership
             return;    // the leader's own removal was committed
         }
 
-        if (!_state.IsQuiet)
+        if (!_state.IsQuiesced)
         {
-            _quietness.EndWhenAllKnow();
+            _quiescence.TryQuiesce();
         }
-        else if (!_quietness.IsIdle())
+        else if (!_quiescence.IsIdle())
         {
-            Wake();
+            Activate();
         }
     }
 
@@ -195,7 +195,7 @@ internal sealed class Leadership
         {
             // The leader's removal is committed. Announce the commit, and let a voter campaign without waiting for an election timeout.
             _replication.Heartbeat();
-            _transfer.LeaveToAnyone();
+            _transfer.TransferToBestVoter();
             StepDown();
             return;
         }
@@ -205,8 +205,8 @@ internal sealed class Leadership
 
     public ChangeOutcome Change(MembershipChange change)
     {
-        Wake();
-        if (_transfer.IsUnderWay)
+        Activate();
+        if (_transfer.IsInProgress)
         {
             return ChangeOutcome.Transferring;
         }
@@ -248,25 +248,25 @@ internal sealed class Leadership
 
     public TransferOutcome Transfer(ReplicaId target)
     {
-        Wake();
+        Activate();
         return _transfer.Start(target);
     }
 
     /// <summary>The number of ticks during which no other leader can be elected. 0 if that is unknown, or if an earlier leader may have committed more than this one knows.</summary>
     public long LeaseTicks()
     {
-        if (_state.IsQuiet || _transfer.HasSentInEpoch || _state.Log.Commit < _epochStart)
+        if (_state.IsQuiesced || _transfer.HasSentInEpoch || _state.Log.Commit < _epochStart)
         {
             return 0;
         }
 
-        var answered = Quorum.Reached(OfVoters(static follower => follower.AnsweredAt, _state.Now));
-        return answered < _awakeSince ? 0 : Math.Max(0, answered + _state.Options.ElectionTicksMin - _state.Options.LeaseMarginTicks - _state.Now);
+        var confirmedAt = Quorum.Reached(OfVoters(static follower => follower.ConfirmedAt, _state.Now));
+        return confirmedAt < _activeSince ? 0 : Math.Max(0, confirmedAt + _state.Options.ElectionTicksMin - _state.Options.LeaseMarginTicks - _state.Now);
     }
 
     /// <summary>Whether a majority has responded to requests sent after this tick. Always true for a leader that resumed its epoch after a restart, which cannot tell; see <see cref="Replication.Begin"/>.</summary>
     public bool HasLedSince(long tick) =>
-        !_replication.IsFirstLife || Quorum.Reached(OfVoters(static follower => follower.AnsweredAt, long.MaxValue)) > tick;
+        !_replication.IsNewEpoch || Quorum.Reached(OfVoters(static follower => follower.ConfirmedAt, long.MaxValue)) > tick;
 
     /// <summary>The index before which all entries are durable on the given number of voters.</summary>
     public long EndHeldBy(int voters)
@@ -278,7 +278,7 @@ internal sealed class Leadership
     private void StepDown()
     {
         _election.SteppedDown();
-        _state.Rest(leader: null);
+        _state.BecomeFollower(leader: null);
     }
 
     private void AppendControl(Membership? membership)
@@ -309,11 +309,11 @@ internal sealed class Leadership
     /// <summary>Whether the learner is responsive, is near the log end, and has the membership entry that makes it a member.</summary>
     private bool IsCaughtUp(ReplicaId learner) =>
         _replication.Find(learner) is { State: ProgressState.Replicate } follower
-        && _state.Now - follower.HeardAt < _state.Options.ElectionTicksMin
+        && _state.Now - follower.LastContactAt < _state.Options.ElectionTicksMin
         && follower.MatchEnd > _state.Memberships.InForce.Offset
         && _state.Log.End - follower.MatchEnd <= _state.Options.CatchUpRecordsMax;
 
-    private long HeardByMajority() => Quorum.Reached(OfVoters(static follower => follower.HeardAt, _state.Now));
+    private long LastMajorityContact() => Quorum.Reached(OfVoters(static follower => follower.LastContactAt, _state.Now));
 
     private long ReachedByMajority() => Quorum.Reached(Ends());
 

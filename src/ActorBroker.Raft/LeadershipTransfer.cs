@@ -22,7 +22,7 @@ internal sealed class LeadershipTransfer(RaftState state, Replication replicatio
     private long _deadline;
     private bool _isSent;
 
-    public bool IsUnderWay => _target is not null;
+    public bool IsInProgress => _target is not null;
 
     /// <summary>Whether a <see cref="TimeoutNow"/> was sent in this epoch. Its target may campaign at any time, and voters ignore leader stickiness for it, so the lease is void.</summary>
     public bool HasSentInEpoch { get; private set; }
@@ -36,9 +36,9 @@ internal sealed class LeadershipTransfer(RaftState state, Replication replicatio
             return TransferOutcome.Transferring;
         }
 
-        var isFit = replication.Find(target) is { } follower && state.Memberships.Current.IsVoter(target)
-            && state.Now - follower.HeardAt < state.Options.ElectionTicksMin;
-        if (!isFit)
+        var isEligible = replication.Find(target) is { } follower && state.Memberships.Current.IsVoter(target)
+            && state.Now - follower.LastContactAt < state.Options.ElectionTicksMin;
+        if (!isEligible)
         {
             return TransferOutcome.UnfitTarget;
         }
@@ -69,12 +69,12 @@ internal sealed class LeadershipTransfer(RaftState state, Replication replicatio
     }
 
     /// <summary>For a removed leader: sends <see cref="TimeoutNow"/> to the most up-to-date voter, without waiting for it to catch up.</summary>
-    public void LeaveToAnyone()
+    public void TransferToBestVoter()
     {
-        var fittest = replication.Followers.Where(follower => state.Memberships.Current.IsVoter(follower.Id)).MaxBy(follower => follower.MatchEnd);
-        if (fittest is not null && fittest.MatchEnd == state.Log.Commit)
+        var best = replication.Followers.Where(follower => state.Memberships.Current.IsVoter(follower.Id)).MaxBy(follower => follower.MatchEnd);
+        if (best is not null && best.MatchEnd == state.Log.Commit)
         {
-            Send(fittest.Id, state.Log.Commit);
+            Send(best.Id, state.Log.Commit);
         }
     }
 

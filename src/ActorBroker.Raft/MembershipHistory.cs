@@ -55,7 +55,7 @@ internal sealed class MembershipHistory
     }
 
     /// <summary>Whether the replica has been the only voter since the group was created.</summary>
-    public bool HadNoVoterBut(ReplicaId replica) =>
+    public bool WasAlwaysSoleVoter(ReplicaId replica) =>
         _entries[0].Offset < 0 && _entries.TrueForAll(entry => entry.Membership.Voters.Length == 1 && entry.Membership.IsVoter(replica));
 
     /// <summary>Whether a replica is a voter in the last membership known to be committed, or in a later one.</summary>

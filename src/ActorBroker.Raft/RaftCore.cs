@@ -8,7 +8,7 @@ public sealed class RaftCore
 {
     private readonly RaftState _state;
     private readonly Election _election;
-    private readonly FollowerDuties _duties;
+    private readonly FollowerReplication _follower;
 
     /// <param name="self">This replica's ID.</param>
     /// <param name="stored">The state from the last <see cref="PersistHardState"/>, or <see cref="HardState.New"/> for a new replica.</param>
@@ -18,7 +18,7 @@ public sealed class RaftCore
     {
         _state = new RaftState(self, options, stored, log, random);
         _election = new Election(_state);
-        _duties = new FollowerDuties(_state, _election);
+        _follower = new FollowerReplication(_state, _election);
     }
 
     /// <summary>The pending actions, in order. The caller empties it after each call.</summary>
@@ -57,7 +57,7 @@ public sealed class RaftCore
     public bool DefersTimeouts { get; set; }
 
     /// <summary>Whether this replica is the leader and no leadership transfer is in progress.</summary>
-    public bool TakesProposals => Role == RaftRole.Leader && Leadership.TakesProposals;
+    public bool TakesProposals => Role == RaftRole.Leader && Leadership.AcceptsProposals;
 
     public long LogStart => OffsetAt(_state.Log.Start);
 
@@ -72,7 +72,7 @@ public sealed class RaftCore
     /// Whether the replica is quiesced: it sends nothing and needs no ticks. Any call may change this, but <see cref="Tick"/> can only set
     /// it.
     /// </summary>
-    public bool IsQuiet => _state.IsQuiet;
+    public bool IsQuiet => _state.IsQuiesced;
 
     /// <summary>The current hard state. Its commit hint is up to date, so storing it at a clean shutdown saves the next leader a no-op.</summary>
     public HardState HardState => _state.HardState;
@@ -95,12 +95,12 @@ public sealed class RaftCore
             _election.OnRequest(request);
             if (Role == RaftRole.Leader && _state.Memberships.Current.Contains(request.From))
             {
-                Leadership.Wake();    // a member is unaware of its leader
+                Leadership.Activate();    // a member is unaware of its leader
             }
         }
         else if (message.Epoch < Epoch && message is not VoteResponse { IsPreVote: true })    // a voter in an earlier epoch can still grant a pre-vote
         {
-            _duties.RefuseOld(message);
+            _follower.RejectStale(message);
         }
         else
         {
@@ -129,7 +129,7 @@ public sealed class RaftCore
         {
             Leadership.Tick(mayStepDown: !DefersTimeouts);
         }
-        else if (_election.Tick(mayStand: !DefersTimeouts))
+        else if (_election.Tick(mayCampaign: !DefersTimeouts))
         {
             Leadership.Begin();
         }
@@ -174,10 +174,10 @@ public sealed class RaftCore
     {
         if (Role == RaftRole.Leader)
         {
-            Leadership.Wake();
+            Leadership.Activate();
         }
 
-        _state.IsQuiet = false;
+        _state.IsQuiesced = false;
     }
 
     /// <summary>Appends a no-op, by which the caller can commit state that it sends with every request from now on.</summary>
@@ -215,7 +215,7 @@ public sealed class RaftCore
     public void Stand()
     {
         Check.That(Effects.IsEmpty);
-        if (Role is RaftRole.Follower or RaftRole.Learner && Leader is null && _election.StandNow())
+        if (Role is RaftRole.Follower or RaftRole.Learner && Leader is null && _election.CampaignNow())
         {
             Leadership.Begin();
         }
@@ -237,8 +237,8 @@ public sealed class RaftCore
     {
         Check.That(Effects.IsEmpty);
         Check.That(_state.IsUntouched && _state.Log.End == 0 && _state.Vote is not null && _state.Vote != Self);
-        _state.Rest(_state.Vote);
-        _state.IsQuiet = _state.Options.QuietTicks > 0 && !_state.IsLost(_state.Vote.Value);
+        _state.BecomeFollower(_state.Vote);
+        _state.IsQuiesced = _state.Options.QuietTicks > 0 && !_state.IsLost(_state.Vote.Value);
     }
 
     /// <summary>The ticks that this core has counted, for <see cref="ResumeLeading"/>.</summary>
@@ -263,8 +263,8 @@ public sealed class RaftCore
     public void ResumeFollowing(ReplicaId? leader, bool isQuiet, bool hearsLeader)
     {
         Check.That(Effects.IsEmpty && _state.IsUntouched && leader != Self);
-        _state.Rest(leader);
-        _state.IsQuiet = isQuiet && leader is { } known && !_state.IsLost(known);
+        _state.BecomeFollower(leader);
+        _state.IsQuiesced = isQuiet && leader is { } known && !_state.IsLost(known);
         if (!hearsLeader)
         {
             _election.SteppedDown();
@@ -277,8 +277,8 @@ public sealed class RaftCore
         Check.That(Effects.IsEmpty);
         if (Role == RaftRole.Leader)
         {
-            Leadership.Wake();
-            Leadership.Replication.EndSoon();
+            Leadership.Activate();
+            Leadership.Replication.BeginQuiescing();
             Leadership.Announce();
         }
     }
@@ -293,7 +293,7 @@ public sealed class RaftCore
         if (TakesProposals && Epoch < epochMin)
         {
             _election.FollowEpoch(Math.Max(epochMin - 1, Epoch + 1));
-            if (_election.StandNow())
+            if (_election.CampaignNow())
             {
                 Leadership.Begin();
             }
@@ -324,7 +324,7 @@ public sealed class RaftCore
         }
         else
         {
-            _duties.OnDurable();
+            _follower.OnDurable();
         }
 
         _state.FlushHardState();
@@ -342,7 +342,7 @@ public sealed class RaftCore
     {
         if (Role != RaftRole.Stopped)
         {
-            _duties.OnStartedOver(startOffset);
+            _follower.OnLogReset(startOffset);
             _state.FlushHardState();
         }
     }
@@ -352,7 +352,7 @@ public sealed class RaftCore
     {
         if (Role != RaftRole.Stopped)
         {
-            _duties.OnStartOverFailed(startOffset);
+            _follower.OnLogResetFailed(startOffset);
             _state.FlushHardState();
         }
     }
@@ -370,7 +370,7 @@ public sealed class RaftCore
         if (Role == RaftRole.Leader)
         {
             Leadership.Replication.OnStartMoved();
-            Leadership.Wake();    // so that the followers learn the new log start
+            Leadership.Activate();    // so that the followers learn the new log start
         }
     }
 
@@ -406,7 +406,7 @@ public sealed class RaftCore
     public IReadOnlyList<FollowerStatus> Followers => Role != RaftRole.Leader ? [] : [.. Leadership.Replication.Followers.Select(
         follower => new FollowerStatus(
             follower.Id, follower.State, OffsetAt(follower.MatchEnd),
-            IsQuiet && !_state.IsLost(follower.Id) ? 0 : _state.Now - follower.HeardAt))];
+            IsQuiet && !_state.IsLost(follower.Id) ? 0 : _state.Now - follower.LastContactAt))];
 
     private long OffsetAt(long index) => _state.Log.OffsetAt(index);
 
@@ -424,10 +424,10 @@ public sealed class RaftCore
         switch (message)
         {
             case AppendRequest append:
-                _duties.OnAppend(append);
+                _follower.OnAppend(append);
                 break;
             case InstallRequest install:
-                _duties.OnInstall(install);
+                _follower.OnInstall(install);
                 break;
             case AppendResponse response when Role == RaftRole.Leader:
                 Leadership.OnResponse(response);
@@ -455,7 +455,7 @@ public sealed class RaftCore
             _state.CommitTo(now.Commit);
         }
 
-        if (_election.StandForTransfer())
+        if (_election.CampaignForTransfer())
         {
             Leadership.Begin();
         }

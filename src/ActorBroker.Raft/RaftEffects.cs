@@ -73,11 +73,11 @@ public sealed record SafetyViolated(string What) : RaftEffect;
 /// <summary>The queue of pending effects. The core fills it, and the caller empties it.</summary>
 public sealed class RaftEffects
 {
-    private readonly Queue<RaftEffect> _waiting = new();
+    private readonly Queue<RaftEffect> _pending = new();
 
-    public bool IsEmpty => _waiting.Count == 0;
+    public bool IsEmpty => _pending.Count == 0;
 
-    public bool TryTake([NotNullWhen(true)] out RaftEffect? effect) => _waiting.TryDequeue(out effect);
+    public bool TryTake([NotNullWhen(true)] out RaftEffect? effect) => _pending.TryDequeue(out effect);
 
-    internal void Add(RaftEffect effect) => _waiting.Enqueue(effect);
+    internal void Add(RaftEffect effect) => _pending.Enqueue(effect);
 }

@@ -103,7 +103,7 @@ internal sealed class RaftLog
         Verify();
     }
 
-    public void StartOverAt(StartOverPoint point, IEnumerable<EpochStart> epochs)
+    public void ResetTo(StartOverPoint point, IEnumerable<EpochStart> epochs)
     {
         var start = point.StartOffset;
         Check.That(Commit < start);

@@ -24,7 +24,7 @@ internal sealed class RaftState
             : new MembershipHistory(stored.Memberships, Log);
         Matched = Log.Commit;
         Power = log.MayLackTail ? stored.Power with { Cuts = checked(stored.Power.Cuts + 1), MayLackTail = true } : stored.Power;
-        Role = RestingRole;
+        Role = PassiveRole;
         // State that the recovered log does not confirm must be durably discarded before its index is reused.
         _mustPersist = stored.StartingOver is not null || Memberships.All.Length != stored.Memberships.Length || log.MayLackTail
             || controls != stored.Controls;
@@ -63,7 +63,7 @@ internal sealed class RaftState
     public PowerLoss Power { get; private set; }
 
     /// <summary>Whether the replica is quiesced: it counts no ticks and sends nothing. Any change of role, leader or epoch resets this.</summary>
-    public bool IsQuiet { get; set; }
+    public bool IsQuiesced { get; set; }
 
     /// <summary>Whether the core is newly constructed: no tick has passed, and no message has had an effect.</summary>
     public bool IsUntouched => Now == 0 && _announcedEpoch < 0;
@@ -75,10 +75,10 @@ internal sealed class RaftState
         new(Epoch, Vote, Math.Min(Log.Commit, Log.Durable), Memberships.All, StartingOver, Power) { Controls = Log.Controls };
 
     /// <summary>Whether this replica may campaign. A former voter stays eligible until its removal or demotion is known to be committed: it may hold the only copy of that entry, and then no other replica can win (Raft dissertation §4.2.2). Its own vote does not count.</summary>
-    public bool MayStand => IsVoter || Memberships.MayBeVoter(Self, Log.Commit);
+    public bool MayCampaign => IsVoter || Memberships.MayBeVoter(Self, Log.Commit);
 
     /// <summary>The role of a replica that neither leads nor campaigns.</summary>
-    public RaftRole RestingRole => IsVoter ? RaftRole.Follower : RaftRole.Learner;
+    public RaftRole PassiveRole => IsVoter ? RaftRole.Follower : RaftRole.Learner;
 
     /// <summary>Whether the caller has reported a replica's node as unreachable.</summary>
     public bool IsLost(ReplicaId replica) => _lostNodes.Contains(replica.Node);
@@ -163,13 +163,13 @@ internal sealed class RaftState
     {
         Check.That(epoch > Epoch);
         EnterEpoch(epoch, vote: null);
-        Rest(leader: null);
+        BecomeFollower(leader: null);
     }
 
     /// <summary>Increments the epoch and votes for itself.</summary>
-    public void StandInNextEpoch()
+    public void BecomeCandidate()
     {
-        Check.That(MayStand);
+        Check.That(MayCampaign);
         EnterEpoch(checked(Epoch + 1), Self);
         SetRole(RaftRole.Candidate, null);
     }
@@ -185,7 +185,7 @@ internal sealed class RaftState
     }
 
     /// <summary>Becomes a follower, or a learner if this replica is not a voter.</summary>
-    public void Rest(ReplicaId? leader) => SetRole(RestingRole, leader);
+    public void BecomeFollower(ReplicaId? leader) => SetRole(PassiveRole, leader);
 
     public void SetRole(RaftRole role, ReplicaId? leader)
     {
@@ -195,7 +195,7 @@ internal sealed class RaftState
             return;
         }
 
-        (Role, Leader, _announcedEpoch, IsQuiet) = (role, leader, Epoch, false);
+        (Role, Leader, _announcedEpoch, IsQuiesced) = (role, leader, Epoch, false);
         Emit(new RoleChanged(role, Epoch, leader));
     }
 
@@ -253,7 +253,7 @@ internal sealed class RaftState
         }
     }
 
-    public void BeginStartOver(StartOverPoint point)
+    public void BeginLogReset(StartOverPoint point)
     {
         Check.That(StartingOver is null);
         Check.That(point.StartOffset > Log.Commit);
@@ -261,17 +261,17 @@ internal sealed class RaftState
         _mustPersist = true;
     }
 
-    public void GiveUpStartOver()
+    public void AbortLogReset()
     {
         StartingOver = null;
         _mustPersist = true;
     }
 
-    public void FinishStartOver(IEnumerable<EpochStart> epochs)
+    public void FinishLogReset(IEnumerable<EpochStart> epochs)
     {
         Check.That(StartingOver is not null);
         var point = StartingOver;
-        Log.StartOverAt(point, epochs);
+        Log.ResetTo(point, epochs);
         Memberships.Replace(point.Membership);
         StartingOver = null;
         Matched = point.StartOffset;
@@ -280,7 +280,7 @@ internal sealed class RaftState
     }
 
     /// <summary>Stops permanently, after observing something that is impossible while all replicas follow the protocol.</summary>
-    public void Violated(string what)
+    public void StopOnViolation(string what)
     {
         SetRole(RaftRole.Stopped, null);
         Emit(new SafetyViolated($"replica {Self} in epoch {Epoch}, log {Log.Start}..{Log.End} committed to {Log.Commit}: {what}"));
@@ -288,7 +288,7 @@ internal sealed class RaftState
 
     private void EnterEpoch(int epoch, ReplicaId? vote)
     {
-        (Epoch, Vote, IsQuiet) = (epoch, vote, false);
+        (Epoch, Vote, IsQuiesced) = (epoch, vote, false);
         Matched = Log.Commit;
         _mustPersist = true;
     }
@@ -299,7 +299,7 @@ internal sealed class RaftState
         Emit(new MembershipChanged(Memberships.InForce));
         if (Role is RaftRole.Follower or RaftRole.Learner)
         {
-            Rest(Leader);
+            BecomeFollower(Leader);
         }
     }
 }

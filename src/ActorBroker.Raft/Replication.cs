@@ -6,29 +6,29 @@ internal sealed class Replication(RaftState state)
 {
     private readonly List<FollowerProgress> _followers = [];
     private long _lastReadId;
-    private long _endingSince = -1;
+    private long _quiescingSince = -1;
 
     public IReadOnlyList<FollowerProgress> Followers => _followers;
 
     /// <summary>Whether the group is about to quiesce, so that heartbeats are marked as final.</summary>
-    public bool IsEnding => _endingSince >= 0;
+    public bool IsQuiescing => _quiescingSince >= 0;
 
     /// <summary>False if this replica may already have led the current epoch before a restart.</summary>
-    public bool IsFirstLife { get; private set; }
+    public bool IsNewEpoch { get; private set; }
 
     public FollowerProgress? Find(ReplicaId id) => Find(id, static (follower, id) => follower.Id == id);
 
     /// <summary>Resets the progress of all followers.</summary>
-    /// <param name="isFirstLife">False if this replica may have led this epoch before a restart. Responses could then echo ticks from before the restart and produce a false lease, so no response counts toward the lease in this epoch.</param>
-    public void Begin(bool isFirstLife)
+    /// <param name="isNewEpoch">False if this replica may have led this epoch before a restart. Responses could then echo ticks from before the restart and produce a false lease, so no response counts toward the lease in this epoch.</param>
+    public void Begin(bool isNewEpoch)
     {
-        IsFirstLife = isFirstLife;
+        IsNewEpoch = isNewEpoch;
         _followers.Clear();
         FollowMembership();
     }
 
     /// <summary>Skips probing in a new group, whose logs are all empty and therefore match.</summary>
-    public void AllAreEmpty() => _followers.ForEach(static follower => follower.Replicate(0));
+    public void AssumeEmptyLogs() => _followers.ForEach(static follower => follower.Replicate(0));
 
     /// <summary>Starts tracking new members, and stops tracking removed ones.</summary>
     public void FollowMembership()
@@ -54,21 +54,21 @@ internal sealed class Replication(RaftState state)
                 state.Send(Append(follower, follower.MatchEnd, follower.MatchEnd, EpochHistory.None) with { MayOvertake = true });
             }
 
-            Ask(follower);
+            SendProbe(follower);
         }
     }
 
     /// <summary>Marks heartbeats as final from now on. They stop once all followers respond that they have quiesced.</summary>
-    public void EndSoon()
+    public void BeginQuiescing()
     {
-        if (!IsEnding)
+        if (!IsQuiescing)
         {
-            _endingSince = state.Now;
-            _followers.ForEach(static follower => follower.IsQuiet = false);
+            _quiescingSince = state.Now;
+            _followers.ForEach(static follower => follower.IsQuiesced = false);
         }
     }
 
-    public void GoOn() => _endingSince = -1;
+    public void CancelQuiescing() => _quiescingSince = -1;
 
     /// <summary>Sends new entries to every follower that has room in its window.</summary>
     public void SendNew()
@@ -91,8 +91,8 @@ internal sealed class Replication(RaftState state)
             return;
         }
 
-        follower.Heard(state.Now, IsFirstLife ? response.SentAt : -1);
-        follower.IsQuiet = response.IsQuiet && response.EndOffset == state.Log.End && (response.SentAt >= _endingSince || !IsFirstLife);
+        follower.RecordResponse(state.Now, IsNewEpoch ? response.SentAt : -1);
+        follower.IsQuiesced = response.IsQuiet && response.EndOffset == state.Log.End && (response.SentAt >= _quiescingSince || !IsNewEpoch);
         switch (response.Outcome)
         {
             case AppendOutcome.Matched:
@@ -201,17 +201,17 @@ internal sealed class Replication(RaftState state)
 
     private void OnDiverged(FollowerProgress follower, AppendResponse response)
     {
-        var isOld = response.RequestOffset <= follower.MatchEnd
+        var isStale = response.RequestOffset <= follower.MatchEnd
             || (follower.State == ProgressState.Probe && response.RequestOffset != follower.Next)
             || follower.State == ProgressState.Install;
-        if (isOld)
+        if (isStale)
         {
             return;
         }
 
         // The follower's hint and this log's epoch history each give an upper bound for the point up to which the logs match.
-        var mine = state.Log.Epochs.EndOf(response.HintEpoch, Math.Min(response.RequestOffset, state.Log.End));
-        var agreed = Math.Max(Math.Min(mine.EndOffset, response.EndOffset), follower.MatchEnd);
+        var leaderHint = state.Log.Epochs.EndOf(response.HintEpoch, Math.Min(response.RequestOffset, state.Log.End));
+        var agreed = Math.Max(Math.Min(leaderHint.EndOffset, response.EndOffset), follower.MatchEnd);
         if (agreed < state.Log.Start)
         {
             BeginInstall(follower);
@@ -220,16 +220,16 @@ internal sealed class Replication(RaftState state)
 
         Check.That(agreed < response.RequestOffset);
         follower.Probe(agreed);
-        Ask(follower);
+        SendProbe(follower);
     }
 
     private void BeginInstall(FollowerProgress follower)
     {
         follower.Install(state.Log.Start);
-        Ask(follower);
+        SendProbe(follower);
     }
 
-    private void Ask(FollowerProgress follower)
+    private void SendProbe(FollowerProgress follower)
     {
         if (follower.State == ProgressState.Install)
         {
@@ -285,7 +285,7 @@ internal sealed class Replication(RaftState state)
     private AppendRequest Append(FollowerProgress follower, long from, long end, int entriesEpoch) => new(
         state.Self, follower.Id, state.Epoch, from, state.Log.Epochs.EpochBefore(from), end, entriesEpoch,
         state.Memberships.Between(from, end), state.Log.Commit, state.Log.Start, state.Now, follower.RegainedAfter, state.Power.Epoch,
-        IsLast: IsEnding && end == from)
+        IsLast: IsQuiescing && end == from)
     {
         Controls = state.Log.Controls.Between(from, end),
         ControlsBefore = end > from ? state.Log.Controls.CountBefore(from) : 0,

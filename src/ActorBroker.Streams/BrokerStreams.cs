@@ -10,7 +10,7 @@ namespace ActorBroker.Streams;
 public static class BrokerStreams
 {
     /// <summary>How long a consumer outlives its source, so that pending offsets can be committed.</summary>
-    private static readonly TimeSpan SettlePatience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>A source whose consumer commits according to its options. A crash can lose records that are still in the stream; use a
     /// committable source for at-least-once processing.</summary>
@@ -32,7 +32,7 @@ public static class BrokerStreams
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin)
     {
         var manual = Manual(options);
-        return Source.FromGraph(new RecordStage<TKey, TValue, Committable<TKey, TValue>>(() => Open(client, manual, begin, SettlePatience), Give));
+        return Source.FromGraph(new RecordStage<TKey, TValue, Committable<TKey, TValue>>(() => Open(client, manual, begin, DrainTimeout), ToCommittable));
     }
 
     /// <summary>Emits an independent source per assigned partition, which completes on revocation.</summary>
@@ -41,14 +41,14 @@ public static class BrokerStreams
         this BrokerClient client, ConsumerOptions<TKey, TValue> options, params string[] topics)
     {
         var manual = Manual(options);
-        return Source.FromGraph(new PartitionStage<TKey, TValue>(told => Open(client, manual with { OnRevoked = told }, consumer => consumer.Subscribe(topics), SettlePatience)));
+        return Source.FromGraph(new PartitionStage<TKey, TValue>(onRevoked => Open(client, manual with { OnRevoked = onRevoked }, consumer => consumer.Subscribe(topics), DrainTimeout)));
     }
 
     /// <summary>A source of a share group's records, each of which the stream must accept, release or reject. When the source ends,
     /// records downstream keep their locks for up to 30 s; when the stream fails, they are released.</summary>
     public static Source<ShareRecord<TKey, TValue>, SourceControl> ShareSource<TKey, TValue>(
         this BrokerClient client, ShareConsumerOptions<TKey, TValue> options) =>
-        Source.FromGraph(new ShareStage<TKey, TValue>(() => client.CreateShareConsumer(options), SettlePatience));
+        Source.FromGraph(new ShareStage<TKey, TValue>(() => client.CreateShareConsumer(options), DrainTimeout));
 
     /// <summary>Produces records, and emits each pass-through value in order once its record is acknowledged.</summary>
     /// <param name="options">Overrides of the configuration, or null.</param>
@@ -87,8 +87,8 @@ public static class BrokerStreams
             ct);
     }
 
-    internal static Committable<TKey, TValue> Give<TKey, TValue>(ConsumerHold hold, ConsumeResult<TKey, TValue> record) =>
-        new(record, hold.Give(record.TopicPartition, record.Offset + 1));
+    internal static Committable<TKey, TValue> ToCommittable<TKey, TValue>(ConsumerLease hold, ConsumeResult<TKey, TValue> record) =>
+        new(record, hold.Track(record.TopicPartition, record.Offset + 1));
 
     private static ConsumerOptions<TKey, TValue> Manual<TKey, TValue>(ConsumerOptions<TKey, TValue> options)
     {
@@ -104,10 +104,10 @@ public static class BrokerStreams
     }
 
     private static OpenConsumer<TKey, TValue> Open<TKey, TValue>(
-        BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin, TimeSpan patience)
+        BrokerClient client, ConsumerOptions<TKey, TValue> options, Action<Consumer<TKey, TValue>> begin, TimeSpan timeout)
     {
         var consumer = client.CreateConsumer(options);
         begin(consumer);
-        return new OpenConsumer<TKey, TValue>(consumer, new ConsumerHold(consumer.CommitAsync, consumer.DisposeAsync, patience, TimeProvider.System));
+        return new OpenConsumer<TKey, TValue>(consumer, new ConsumerLease(consumer.CommitAsync, consumer.DisposeAsync, timeout, TimeProvider.System));
     }
 }

@@ -28,7 +28,7 @@ public sealed record Serde<T>(ISerializer<T> Serializer, IDeserializer<T> Deseri
     }
 
     /// <summary>The name of the format, for compatibility checks and errors: Utf8, Int64, Json.</summary>
-    internal string Form => Serializer.GetType().Name.Split('`')[0].Replace("Serde", "", StringComparison.Ordinal);
+    internal string Format => Serializer.GetType().Name.Split('`')[0].Replace("Serde", "", StringComparison.Ordinal);
 
     /// <summary>The client library's serde for the type, or JSON if it has none.</summary>
     internal static Serde<T> Default()
@@ -65,7 +65,7 @@ public sealed record Serde<T>(ISerializer<T> Serializer, IDeserializer<T> Deseri
             _ = bytes is null ? default : Deserializer.Deserialize(bytes);
             return true;
         }
-        catch (Exception refused) when (refused is not OutOfMemoryException)
+        catch (Exception error) when (error is not OutOfMemoryException)
         {
             return false;
         }

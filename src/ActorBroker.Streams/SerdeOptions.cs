@@ -12,20 +12,20 @@ namespace ActorBroker.Streams;
 internal static class SerdeOptions
 {
     private const BindingFlags Hidden = BindingFlags.Instance | BindingFlags.NonPublic;
-    private const string Instead = "or register a serde with topology.Use";
+    private const string Remedy = "or register a serde with topology.Use";
 
     /// <summary>Includes fields, because tuples have no properties. Ignores case, because other producers write <c>userId</c>.</summary>
     public static readonly JsonSerializerOptions Json = new(JsonSerializerOptions.Default)
     {
         IncludeFields = true,
         PropertyNameCaseInsensitive = true,
-        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { SetHiddenProperties, RefuseWhatIsLost } },
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { SetHiddenProperties, RejectLossyTypes } },
     };
 
     /// <summary>Also deserializes <c>{ get; private set; }</c> and <c>{ get; }</c> properties.</summary>
     private static void SetHiddenProperties(JsonTypeInfo type)
     {
-        foreach (var property in type.Kind == JsonTypeInfoKind.Object ? type.Properties.Where(IsOnlyWritten) : [])
+        foreach (var property in type.Kind == JsonTypeInfoKind.Object ? type.Properties.Where(IsSerializeOnly) : [])
         {
             if (property.AttributeProvider is MemberInfo member && (member as FieldInfo ?? member.DeclaringType!.GetField($"<{member.Name}>k__BackingField", Hidden)) is { } field)
             {
@@ -34,11 +34,11 @@ internal static class SerdeOptions
         }
     }
 
-    private static void RefuseWhatIsLost(JsonTypeInfo type)
+    private static void RejectLossyTypes(JsonTypeInfo type)
     {
         if (type.Type.IsGenericType && type.Type.GetGenericTypeDefinition() is var open && (open == typeof(Stack<>) || open == typeof(ConcurrentStack<>) || open == typeof(ImmutableStack<>)))
         {
-            throw new NotSupportedException($"a {type.Type.Name} is deserialized from JSON in reverse order: use a list, {Instead}");
+            throw new NotSupportedException($"a {type.Type.Name} is deserialized from JSON in reverse order: use a list, {Remedy}");
         }
 
         if (type.Kind != JsonTypeInfoKind.Object)
@@ -46,20 +46,20 @@ internal static class SerdeOptions
             return;
         }
 
-        if (type.Properties.Any(IsOnlyWritten) && Array.Find(type.Type.GetFields(Hidden), IsUndeclared) is { } field)
+        if (type.Properties.Any(IsSerializeOnly) && Array.Find(type.Type.GetFields(Hidden), IsUndeclared) is { } field)
         {
             type.OnDeserialized = _ => throw new NotSupportedException(
-                $"the field {field.Name} of {type.Type.Name} is lost in JSON: mark it [JsonInclude], or [JsonIgnore] if it is not state, {Instead}");
+                $"the field {field.Name} of {type.Type.Name} is lost in JSON: mark it [JsonInclude], or [JsonIgnore] if it is not state, {Remedy}");
         }
 
         if (!type.Type.IsSealed && type.PolymorphismOptions is null)
         {
             type.OnSerializing += value => _ = value.GetType() == type.Type ? value : throw new NotSupportedException(
-                $"a {value.GetType().Name} would be deserialized from JSON as a {type.Type.Name}: mark that type with [JsonDerivedType], {Instead}");
+                $"a {value.GetType().Name} would be deserialized from JSON as a {type.Type.Name}: mark that type with [JsonDerivedType], {Remedy}");
         }
     }
 
-    private static bool IsOnlyWritten(JsonPropertyInfo property) => property is { Get: not null, Set: null, AssociatedParameter: null };
+    private static bool IsSerializeOnly(JsonPropertyInfo property) => property is { Get: not null, Set: null, AssociatedParameter: null };
 
     /// <summary>Whether the field has no JSON attribute that says if it is part of the state.</summary>
     private static bool IsUndeclared(FieldInfo field) => !field.IsDefined(typeof(CompilerGeneratedAttribute)) && !field.IsDefined(typeof(JsonAttribute));

@@ -21,7 +21,7 @@ public sealed class StreamStores
     private readonly string _host;
     private readonly int _port;
     private readonly string? _advertised;
-    private readonly TimeSpan _patience;
+    private readonly TimeSpan _timeout;
     private volatile Run? _run;
     private volatile StoreReader? _reader;
 
@@ -36,7 +36,7 @@ public sealed class StreamStores
             throw new ArgumentException($"'{listen}' is not a host:port, such as 127.0.0.1:{FirstPort}.", nameof(listen));
         }
 
-        (_host, _port, _advertised, _patience) = (listen![..at], port, advertise, timeout ?? TimeSpan.FromSeconds(10));
+        (_host, _port, _advertised, _timeout) = (listen![..at], port, advertise, timeout ?? TimeSpan.FromSeconds(10));
     }
 
     /// <summary>The user and password that HTTP clients must send (Basic authentication), the same on all instances. Default: none,
@@ -101,8 +101,8 @@ public sealed class StreamStores
                 "Topology {0} serves its tables on {1} unauthenticated. Set StreamStores.Credential.", topology.Name, endpoint.Address);
         }
 
-        var router = new StoreRouter(this, topology, _advertised ?? endpoint.Address, endpoint, new MemberDirectory(topology, client), _patience, clock);
-        _run = new Run(topology, topics, router.Address, router.AskAsync);
+        var router = new StoreRouter(this, topology, _advertised ?? endpoint.Address, endpoint, new MemberDirectory(topology, client), _timeout, clock);
+        _run = new Run(topology, topics, router.Address, router.QueryAsync);
         return router;
     }
 
@@ -110,17 +110,17 @@ public sealed class StreamStores
     internal void Close() => _run = null;
 
     /// <summary>Sets the reader of the local stores; null while no worker is running.</summary>
-    internal void Answer(StoreReader? reader) => _reader = reader;
+    internal void SetReader(StoreReader? reader) => _reader = reader;
 
     /// <summary>Executes a query against the local stores only.</summary>
-    internal Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>?> ReadHereAsync(StoreQuery query) =>
+    internal Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>?> ReadLocalAsync(StoreQuery query) =>
         _reader?.Invoke(query) ?? Task.FromResult<IReadOnlyList<KeyValuePair<byte[], byte[]>>?>(null);
 
     internal async Task<byte[]?> GetAsync(StoreNode store, byte[] key, CancellationToken ct)
     {
         var run = Running;
         var partition = run.Topology.Partitioner.Choose(store.Topic, key, run.Topics[store.Topic].Partitions.Length);
-        var found = await run.AskAsync(new StoreQuery(store.Name, partition, key, After(key), 1), ct).ConfigureAwait(false);
+        var found = await run.QueryAsync(new StoreQuery(store.Name, partition, key, After(key), 1), ct).ConfigureAwait(false);
         return found.Count == 0 ? null : found[0].Value;
     }
 
@@ -177,7 +177,7 @@ public sealed class StreamStores
     {
         for (var isMore = true; isMore;)
         {
-            var page = await run.AskAsync(query, ct).ConfigureAwait(false);
+            var page = await run.QueryAsync(query, ct).ConfigureAwait(false);
             foreach (var entry in page)
             {
                 yield return entry;
@@ -197,6 +197,6 @@ public sealed class StreamStores
 
     /// <summary>The state of a running topology.</summary>
     /// <param name="Topics">The stores' topics.</param>
-    /// <param name="AskAsync">Routes a query to the partition's owner.</param>
-    private sealed record Run(Topology Topology, IReadOnlyDictionary<string, TopicDescription> Topics, string Address, Func<StoreQuery, CancellationToken, Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>>> AskAsync);
+    /// <param name="QueryAsync">Routes a query to the partition's owner.</param>
+    private sealed record Run(Topology Topology, IReadOnlyDictionary<string, TopicDescription> Topics, string Address, Func<StoreQuery, CancellationToken, Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>>> QueryAsync);
 }

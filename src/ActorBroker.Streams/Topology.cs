@@ -28,7 +28,7 @@ public sealed partial class Topology
     /// '_' and '-'.</param>
     public Topology(string name)
     {
-        if (name is null || !NameForm().IsMatch(name))
+        if (name is null || !NamePattern().IsMatch(name))
         {
             throw new ArgumentException(
                 $"'{name}' is not a valid topology name: use 1 to 100 letters, digits, '.', '_' and '-'.", nameof(name));
@@ -47,16 +47,16 @@ public sealed partial class Topology
     internal List<StoreNode> Globals { get; } = [];
 
     /// <summary>The topics for late events and dead letters, which the topology creates itself.</summary>
-    internal HashSet<string> OwnSinks { get; } = new(StringComparer.Ordinal);
+    internal HashSet<string> InternalSinks { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The output topics.</summary>
     internal HashSet<string> Sinks { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The topic with the stores' formats and the claims of instance IDs.</summary>
-    internal string FormsTopic => $"{Name}-topology";
+    internal string MetadataTopic => $"{Name}-topology";
 
     /// <summary>The topic with the members' reports.</summary>
-    internal string MembersTopic => Name + OwnNames.MembersSuffix;
+    internal string MembersTopic => Name + InternalNames.MembersSuffix;
 
     internal string ChangelogOf(string store) => $"{Name}-{store}-changelog";
 
@@ -64,10 +64,10 @@ public sealed partial class Topology
     internal SortedDictionary<string, IStoreTable> Tables { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The operators in order of construction, excluding sources and sinks.</summary>
-    internal List<(Part Part, string Operator)> Operators { get; } = [];
+    internal List<(Subtopology Part, string Operator)> Operators { get; } = [];
 
     /// <summary>The subtopologies that write the <see cref="Sinks"/> and the topics for late events.</summary>
-    internal List<(Part Part, string Topic)> Outlets { get; } = [];
+    internal List<(Subtopology Part, string Topic)> Outlets { get; } = [];
 
     internal KeyPartitioner Partitioner { get; } = new();
 
@@ -89,8 +89,8 @@ public sealed partial class Topology
     /// <param name="topic">Default: NAME-dead-letters.</param>
     public Topology WithDeadLetters(string? topic = null)
     {
-        DeadLetterTopic = topic ?? Name + OwnNames.DeadLettersSuffix;
-        OwnSinks.Add(DeadLetterTopic);
+        DeadLetterTopic = topic ?? Name + InternalNames.DeadLettersSuffix;
+        InternalSinks.Add(DeadLetterTopic);
         return this;
     }
 
@@ -115,7 +115,7 @@ public sealed partial class Topology
     /// <summary>Reads a topic as a stream. The topic must be partitioned by key.</summary>
     public EventStream<TKey, TValue> Stream<TKey, TValue>(string topic)
     {
-        var stream = new EventStream<TKey, TValue>(this, new Part(), SerdeOf<TKey>(), Lineage.Of(topic));
+        var stream = new EventStream<TKey, TValue>(this, new Subtopology(), SerdeOf<TKey>(), Lineage.Of(topic));
         AddSource(stream, topic, null);
         return stream;
     }
@@ -123,24 +123,24 @@ public sealed partial class Topology
     /// <summary>Reads a compacted or small topic as a table of each key's latest value. A tombstone deletes the key.</summary>
     public EventTable<TKey, TValue> Table<TKey, TValue>(string topic)
     {
-        Take(topic, "a topic is read once: keep its stream or table in a variable");
-        var part = new Part();
-        var store = new StoreNode(topic, part, topic, IsSource: true, Accepts: SerdeOf<TValue>().IsReadable);
+        ReserveName(topic, "a topic is read once: keep its stream or table in a variable");
+        var subtopology = new Subtopology();
+        var store = new StoreNode(topic, subtopology, topic, IsSource: true, Accepts: SerdeOf<TValue>().IsReadable);
         Stores.Add(store);
-        var changes = new EventStream<TKey, TValue>(this, part, SerdeOf<TKey>(), Lineage.Of(topic));
+        var changes = new EventStream<TKey, TValue>(this, subtopology, SerdeOf<TKey>(), Lineage.Of(topic));
         var table = new EventTable<TKey, TValue>(changes, store);
-        Sources.Add(new SourceNode(topic, part, table.OpenSource));
-        Tell($"table {topic} ({Words<TKey, TValue>()})");
+        Sources.Add(new SourceNode(topic, subtopology, table.OpenSource));
+        AddOperator($"table {topic} ({TypeNames<TKey, TValue>()})");
         return table;
     }
 
     /// <summary>Loads a whole topic into every instance's memory before processing starts, for lookups by any key.</summary>
     public GlobalTable<TKey, TValue> GlobalTable<TKey, TValue>(string topic)
     {
-        Take(topic, "a topic is read once: keep its stream or table in a variable");
-        var store = new StoreNode(topic, new Part(), topic, IsSource: true, Accepts: SerdeOf<TValue>().IsReadable);
+        ReserveName(topic, "a topic is read once: keep its stream or table in a variable");
+        var store = new StoreNode(topic, new Subtopology(), topic, IsSource: true, Accepts: SerdeOf<TValue>().IsReadable);
         Globals.Add(store);
-        Tell($"global table {topic} ({Words<TKey, TValue>()})");
+        AddOperator($"global table {topic} ({TypeNames<TKey, TValue>()})");
         return new GlobalTable<TKey, TValue>(this, store);
     }
 
@@ -162,62 +162,62 @@ public sealed partial class Topology
     public override string ToString() => _text.ToString();
 
     /// <summary>All topics that it writes, including changelogs.</summary>
-    internal IEnumerable<string> Written => Sinks.Concat(OwnSinks).Concat(Sources.Where(source => source.WrittenBy is not null).Select(source => source.Topic))
+    internal IEnumerable<string> Written => Sinks.Concat(InternalSinks).Concat(Sources.Where(source => source.WrittenBy is not null).Select(source => source.Topic))
         .Concat(Stores.Where(store => !store.IsSource).Select(store => store.Topic));
 
-    internal void AddSource<TKey, TValue>(EventStream<TKey, TValue> stream, string topic, Part? writtenBy)
+    internal void AddSource<TKey, TValue>(EventStream<TKey, TValue> stream, string topic, Subtopology? writtenBy)
     {
-        Take(topic, "a topic is read once: keep its stream or table in a variable");
+        ReserveName(topic, "a topic is read once: keep its stream or table in a variable");
         var (key, value) = (stream.Key, SerdeOf<TValue>());
-        Partitioner.Note(topic, key.SuffixBytes);
-        Sources.Add(new SourceNode(topic, stream.Part, scope =>
+        Partitioner.Register(topic, key.SuffixBytes);
+        Sources.Add(new SourceNode(topic, stream.Subtopology, scope =>
         {
             var next = stream.Open(scope);
             return record => next(new Event<TKey, TValue>(key.Read(record.Key), value.Read(record.Value), record.TimestampMs) { Headers = record.Headers });
         }, writtenBy, stream.Lineage.HeldMs));
-        Tell($"stream {topic} ({Words<TKey, TValue>()})");
+        AddOperator($"stream {topic} ({TypeNames<TKey, TValue>()})");
     }
 
     /// <summary>The task that reads a partition.</summary>
     internal Sender SenderOf(TopicPartition partition)
     {
         var source = Sources.FindIndex(source => source.Topic == partition.Topic);
-        var part = Sources[source].Part.Root;
-        return new Sender(part.Needs is null ? source : Sources.FindIndex(source => source.Part.Root == part), partition.Partition);
+        var subtopology = Sources[source].Subtopology.Root;
+        return new Sender(subtopology.CoPartitionedFor is null ? source : Sources.FindIndex(source => source.Subtopology.Root == subtopology), partition.Partition);
     }
 
-    /// <param name="suffixBytes">See <see cref="KeyPartitioner.Note"/>.</param>
+    /// <param name="suffixBytes">See <see cref="KeyPartitioner.Register"/>.</param>
     /// <returns>The operator's name, for error messages.</returns>
-    internal string AddSink(string topic, Part part, int suffixBytes)
+    internal string AddSink(string topic, Subtopology subtopology, int suffixBytes)
     {
         TopicNameRule.Require(topic);
         Sinks.Add(topic);
-        Outlets.Add((part, topic));
-        Partitioner.Note(topic, suffixBytes);
-        return Tell($"to {topic}");
+        Outlets.Add((subtopology, topic));
+        Partitioner.Register(topic, suffixBytes);
+        return AddOperator($"to {topic}");
     }
 
     /// <summary>Adds an internal topic through which one subtopology sends records to another.</summary>
-    internal void AddOwnSource(string topic, Part part, Part writtenBy, Func<TaskScope, Action<Arrived>> open)
+    internal void AddInternalSource(string topic, Subtopology subtopology, Subtopology writtenBy, Func<TaskContext, Action<InputRecord>> open)
     {
-        Take(topic, "each internal topic needs a unique name");
-        Sources.Add(new SourceNode(topic, part, open, writtenBy));
+        ReserveName(topic, "each internal topic needs a unique name");
+        Sources.Add(new SourceNode(topic, subtopology, open, writtenBy));
     }
 
     /// <param name="form">See <see cref="StoreNode"/>.</param>
-    internal StoreNode AddStore(string name, Part part, string what, string form, bool isOrdered = false, StoreOrigin? origin = null)
+    internal StoreNode AddStore(string name, Subtopology subtopology, string what, string form, bool isOrdered = false, StoreOrigin? origin = null)
     {
-        if (!NameForm().IsMatch(name))
+        if (!NamePattern().IsMatch(name))
         {
             throw new ArgumentException(
                 $"'{name}' is not a valid store name: use 1 to 100 letters, digits, '.', '_' and '-'.", nameof(name));
         }
 
-        Take(name, "each store needs a unique name");
-        var store = new StoreNode(name, part, ChangelogOf(name), IsSource: false, form, IsOrdered: isOrdered) { Origin = origin };
+        ReserveName(name, "each store needs a unique name");
+        var store = new StoreNode(name, subtopology, ChangelogOf(name), IsSource: false, form, IsOrdered: isOrdered) { Origin = origin };
         Stores.Add(store);
-        part.NeedKeysTogether(name);
-        Tell($"{what} {name}", part);
+        subtopology.RequireCoPartitioning(name);
+        AddOperator($"{what} {name}", subtopology);
         return store;
     }
 
@@ -234,14 +234,14 @@ public sealed partial class Topology
     }
 
     /// <summary>Registers an operator and returns its name for error messages: the second <c>where</c> is <c>where 2</c>.</summary>
-    /// <param name="part">Its subtopology; null for a source or sink.</param>
-    internal string Tell(string what, Part? part = null)
+    /// <param name="subtopology">Its subtopology; null for a source or sink.</param>
+    internal string AddOperator(string what, Subtopology? subtopology = null)
     {
-        if (part is not null)
+        if (subtopology is not null)
         {
             var number = _numbers[what] = _numbers.GetValueOrDefault(what) + 1;
             what = number == 1 ? what : $"{what} {number}";
-            Operators.Add((part, what));
+            Operators.Add((subtopology, what));
         }
 
         _text.Append(what).Append('\n');
@@ -250,9 +250,9 @@ public sealed partial class Topology
 
     private Serde<Windowed<TKey>> SerdeOfWindowed<TKey>() => WindowedSerde<TKey>.Of(SerdeOf<TKey>());
 
-    private static string Words<TKey, TValue>() => $"{typeof(TKey).Name}, {typeof(TValue).Name}";
+    private static string TypeNames<TKey, TValue>() => $"{typeof(TKey).Name}, {typeof(TValue).Name}";
 
-    private void Take(string name, string rule)
+    private void ReserveName(string name, string rule)
     {
         TopicNameRule.Require(name);
         if (!_names.Add(name))
@@ -262,5 +262,5 @@ public sealed partial class Topology
     }
 
     [GeneratedRegex(@"^[a-zA-Z0-9._-]{1,100}\z")]
-    private static partial Regex NameForm();
+    private static partial Regex NamePattern();
 }

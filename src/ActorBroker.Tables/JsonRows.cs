@@ -48,9 +48,9 @@ internal sealed class JsonRows(RowBuffer buffer)
 
             reader.Read();    // throws if anything follows the object
         }
-        catch (FormatException cause) when (Misfit.IsUnnamed(cause))
+        catch (FormatException cause) when (TypeMismatch.IsUnnamed(cause))
         {
-            throw Misfit.InField(previous.Source, cause);
+            throw TypeMismatch.InField(previous.Source, cause);
         }
         catch (Exception cause) when (cause is JsonException or InvalidOperationException)
         {

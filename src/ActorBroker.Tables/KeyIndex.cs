@@ -5,7 +5,7 @@ namespace ActorBroker.Tables;
 
 /// <summary>Finds the stored rows that a batch replaces, by scanning the key file of each data file.</summary>
 /// <remarks>Key files that do not fit the worker's cache are read again for each commit.</remarks>
-internal sealed class KeyIndex(TableSite site, TableFolder folder, FileSet files) : IDisposable
+internal sealed class KeyIndex(TableContext site, TableFolder folder, FileSet files) : IDisposable
 {
     private readonly Dictionary<string, byte[]> _cached = [];
 

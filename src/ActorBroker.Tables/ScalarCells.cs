@@ -21,7 +21,7 @@ internal static class ScalarCells
             && long.TryParse(text, CultureInfo.InvariantCulture, out var whole) && !IsExactAsDouble(whole);
         if (isRounded || !TryPut(column, slot, RowJson.Parse(column.Type, text)))
         {
-            throw new FormatException($"{Misfit.Excerpt(text)} does not fit the column's type, {IcebergSchema.NameOf(column.Type)}");
+            throw new FormatException($"{TypeMismatch.Excerpt(text)} does not fit the column's type, {IcebergSchema.NameOf(column.Type)}");
         }
     }
 

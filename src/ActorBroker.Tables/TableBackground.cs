@@ -1,7 +1,7 @@
 namespace ActorBroker.Tables;
 
 /// <summary>The work on committed versions that must not delay commits: publishing to an external catalog, and deleting files.</summary>
-internal sealed class TableBackground(TableSite site, TimeProvider clock) : IAsyncDisposable
+internal sealed class TableBackground(TableContext site, TimeProvider clock) : IAsyncDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);
     private readonly CancellationTokenSource _end = new();

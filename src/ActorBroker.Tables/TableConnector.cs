@@ -8,14 +8,14 @@ using ActorBroker.Objects;
 namespace ActorBroker.Tables;
 
 /// <summary>The connector of one topic's table. It has no settings of its own beyond that topic.</summary>
-internal sealed class TableConnector(ConnectorContext context, TableSite site) : SelfRunningConnector
+internal sealed class TableConnector(ConnectorContext context, TableContext site) : SelfRunningConnector
 {
     private const string TopicSetting = "topic", TopicIdSetting = "topic-id";
     private const string Meaning = $"nodes create this connector for a topic with {TableNames.Enable}=true";
     private readonly string _topic = context.Settings.Text(TopicSetting, Meaning);
     private readonly Guid _topicId = Guid.Parse(context.Settings.Text(TopicIdSetting, Meaning));
 
-    public static ConnectOptions AddTo(ConnectOptions options, TableSite? site) => options.WithKind(TableNames.Kind, context =>
+    public static ConnectOptions AddTo(ConnectOptions options, TableContext? site) => options.WithKind(TableNames.Kind, context =>
         new TableConnector(context, site ?? throw new ConnectorException("this worker has no object store: set broker.object-store.url")));
 
     /// <summary>Creates the connectors that these topics lack. Several nodes may do so at once, and write the same.</summary>
@@ -30,7 +30,7 @@ internal sealed class TableConnector(ConnectorContext context, TableSite site) :
         }
     }
 
-    public override async Task RunAsync(ConnectorLog log, CancellationToken ct)
+    public override async Task RunAsync(ConnectorTransactions log, CancellationToken ct)
     {
         // A second table of the topic would release records that the first one still needs.
         if (context.Name != TableNames.ConnectorOf(_topic, _topicId)) throw new ConnectorException($"only {Meaning}");

@@ -8,7 +8,7 @@ namespace ActorBroker.Tables;
 /// <summary>Decides when a table takes records, merges files and releases retention, and commits each version.</summary>
 /// <remarks>A commit is one Kafka transaction with the metadata's URL and the dead letters, so a replaced worker cannot make one.
 /// Records wait in the log until their commit is due, and take no memory meanwhile.</remarks>
-internal sealed class TableRun(TableSite site, ConnectorContext context, ConnectorLog log) : IAsyncDisposable
+internal sealed class TableRun(TableContext site, ConnectorContext context, ConnectorTransactions log) : IAsyncDisposable
 {
     public const string AlarmEntry = "alarm";
     public static readonly TimeSpan Poll = TimeSpan.FromSeconds(1);
@@ -33,12 +33,12 @@ internal sealed class TableRun(TableSite site, ConnectorContext context, Connect
         var ends = await TableTail.OffsetsAsync(context.Client.Admin, topic, OffsetSpec.Latest, ct);
         if (TableTail.LagOf(table.Offsets, ends) >= (isDue ? 1 : _batchRecords))
         {
-            await site.InTurnAsync(() => TakeRecordsAsync(table, ends, options, ct), ct);
+            await site.RunLimitedAsync(() => TakeRecordsAsync(table, ends, options, ct), ct);
             if (TableTail.LagOf(table.Offsets, ends) == 0) _caughtUpAt = began;
         }
 
         _mayNeedMerge = _mayNeedMerge && table.NeedsMerge;
-        if (_mayNeedMerge) await site.InTurnAsync(() => table.MergeAsync(ct), ct);
+        if (_mayNeedMerge) await site.RunLimitedAsync(() => table.MergeAsync(ct), ct);
         if (_mayNeedMerge || (isDue && table.HasExpiredSnapshots(options.SnapshotRetention))) await CommitAsync(table, options, null, ct);
         await _background.StepAsync(table.Folder, table.Version!, options.CleanupDelay);
         var alarm = AlarmOf(table, options, ends) ?? _background.Alarm;

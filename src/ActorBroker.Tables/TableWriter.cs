@@ -8,14 +8,14 @@ namespace ActorBroker.Tables;
 /// <remarks>After any failure, including one of that commit, the writer must be opened again.</remarks>
 internal sealed class TableWriter : IDisposable
 {
-    private readonly TableSite _site;
+    private readonly TableContext _site;
     private readonly TimeProvider _clock;
     private readonly FileSet _files;
     private readonly KeyIndex _keys;
     private bool _hasRecords;
     private bool _hasMerges;
 
-    private TableWriter(TableSite site, TableFolder folder, TableMetadata metadata, TimeProvider clock)
+    private TableWriter(TableContext site, TableFolder folder, TableMetadata metadata, TimeProvider clock)
     {
         (_site, Folder, Metadata, _clock, _files) = (site, folder, metadata, clock, new FileSet(folder));
         (_keys, Columns, Offsets) = (new(site, folder, _files), IcebergSchema.FromStruct(metadata.Schema), metadata.Offsets);
@@ -43,14 +43,14 @@ internal sealed class TableWriter : IDisposable
 
     private long DeletionMs => Log.UpkeepTime.Of(_clock).DeletionMs;
 
-    public static TableWriter Create(TableSite site, TableOptions options, TimeProvider clock)
+    public static TableWriter Create(TableContext site, TableOptions options, TimeProvider clock)
     {
         var id = site.NewId();
         var location = $"{site.Store.Location}/{TableFolder.ParentOf(TableNames.ConnectorOf(options.Topic, options.TopicId))}/{id:N}";
         return new(site, new(site.Store, location, site.NewId()), TableMetadata.Create(id, location, options), clock);
     }
 
-    public static async Task<TableWriter> OpenAsync(TableSite site, string metadataUrl, TimeProvider clock, CancellationToken ct)
+    public static async Task<TableWriter> OpenAsync(TableContext site, string metadataUrl, TimeProvider clock, CancellationToken ct)
     {
         var location = metadataUrl[..metadataUrl.LastIndexOf($"/{TableFolder.Metadata}/", StringComparison.Ordinal)];
         var folder = new TableFolder(site.Store, location, site.NewId()) { NextVersion = TableFolder.VersionOf(metadataUrl) + 1 };

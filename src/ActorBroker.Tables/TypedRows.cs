@@ -40,9 +40,9 @@ internal sealed class TypedRows(RowBuffer buffer, IReadOnlySet<string> declared)
                 if (fields[i] is { } field) Put(field, slot, values[i]);
             }
         }
-        catch (FormatException cause) when (Misfit.IsUnnamed(cause))
+        catch (FormatException cause) when (TypeMismatch.IsUnnamed(cause))
         {
-            throw Misfit.InField(fields[i]!.Column.Source, cause);
+            throw TypeMismatch.InField(fields[i]!.Column.Source, cause);
         }
     }
 

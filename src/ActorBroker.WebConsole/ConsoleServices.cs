@@ -16,7 +16,7 @@ internal sealed class ConsoleServices : IAsyncDisposable
     public ConsoleServices(ConsoleHost host)
     {
         (Host, End) = (host, _end.Token);
-        Logins = new Logins(host);
+        Sessions = new ConsoleSessions(host);
         Sampler = new Sampler(host, End);
         Health = new HealthChecks(host, End);
         _producer = new(() => host.Client().CreateProducer<byte[], byte[]>(new()
@@ -29,14 +29,14 @@ internal sealed class ConsoleServices : IAsyncDisposable
 
     public ConsoleHost Host { get; }
 
-    public Logins Logins { get; }
+    public ConsoleSessions Sessions { get; }
 
     public Sampler Sampler { get; }
 
     public HealthChecks Health { get; }
 
     /// <summary>Limits concurrent searches, because each takes a core and Kafka clients have priority.</summary>
-    public Turns Searches { get; } = new("searches", max: 6, userMax: 3);
+    public ConcurrencyLimiter Searches { get; } = new("searches", max: 6, userMax: 3);
 
     public ClusterImage Image => Host.Node.Metadata.Current;
 

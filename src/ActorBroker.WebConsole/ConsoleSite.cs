@@ -13,10 +13,10 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
     private readonly ConsoleServices _services = new(host);
 
     /// <summary>Pages hold no data, so they need no authentication.</summary>
-    public Task ShowPageAsync(HttpContext context) => _pages.AnswerAsync(context);
+    public Task ShowPageAsync(HttpContext context) => _pages.ServeAsync(context);
 
-    /// <inheritdoc cref="Logins.UserOf"/>
-    public string? UserOf(HttpContext context) => _services.Logins.UserOf(context);
+    /// <inheritdoc cref="ConsoleSessions.UserOf"/>
+    public string? UserOf(HttpContext context) => _services.Sessions.UserOf(context);
 
     public ValueTask DisposeAsync() => _services.DisposeAsync();
 
@@ -25,17 +25,17 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
         var names = route.NamesIn(context.Request);
         var disconnect = route.IsChange ? default : context.RequestAborted;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, _services.End, disconnect);
-        var call = new Call(context, names, caller, _services, route.Name, end.Token);
-        foreach (var right in route.Rights)
+        var call = new ApiCall(context, names, caller, _services, route.Name, end.Token);
+        foreach (var permission in route.Permissions)
         {
-            call.Demand(right.NeedOf(names));
+            call.Demand(permission.NeedOf(names));
         }
 
-        await (route.IsChange ? ChangeAsync(route, call) : route.AnswerAsync(call));
+        await (route.IsChange ? ChangeAsync(route, call) : route.HandleAsync(call));
     }
 
     /// <summary>Audits the change before it is made: the node's client makes it under another name, and the node may stop meanwhile.</summary>
-    private async Task ChangeAsync(Route route, Call call)
+    private async Task ChangeAsync(Route route, ApiCall call)
     {
         if (host.Node.Clients.Audit is not null && call.Caller.BoundUser is { } user && _failures.AreTooMany(user))
         {
@@ -46,7 +46,7 @@ internal sealed class ConsoleSite(ConsoleHost host) : IAsyncDisposable
         try
         {
             call.Audit();
-            await route.AnswerAsync(call);
+            await route.HandleAsync(call);
             call.Audit("done");
         }
         catch (Exception cause)

@@ -47,19 +47,19 @@ internal sealed record ClockMoved;
 internal sealed record NodeViews(PublishedImage Image, PartitionDirectory Directory, NodeFaults? Faults, BrokerMeter? Meter = null);
 
 /// <summary>A node's external dependencies other than disk, clock and clients. The simulation substitutes them.</summary>
-/// <param name="Members">Creates the actor that sends <see cref="MembersSeen"/> to the transport.</param>
+/// <param name="Members">Creates the actor that sends <see cref="MembershipView"/> to the transport.</param>
 /// <param name="Random">Used by the controller alone.</param>
 /// <param name="NewId">Returns IDs that are unique across the cluster.</param>
-internal sealed record NodeSurroundings(Props Members, PeerIdentity Identity, Random Random, Func<Guid> NewId)
+internal sealed record NodeEnvironment(Props Members, PeerIdentity Identity, Random Random, Func<Guid> NewId)
 {
-    public ClientSecurity Security { get; init; } = ClientSecurity.Open;
+    public ClientSecurity Security { get; init; } = ClientSecurity.Unsecured;
 }
 
 /// <summary>The node's root actor. Starts the controller, partitions, coordinators and listeners in order, and stops them in reverse.</summary>
 internal sealed class BrokerActor : ReceiveActor, IWithTimers
 {
     /// <summary>How long readiness waits for leaders. One leaderless partition must not look like a failed start.</summary>
-    private static readonly TimeSpan LeadersPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LeadersTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LeadershipsInterval = TimeSpan.FromSeconds(3);
     private readonly BrokerSettings _settings;
     private readonly int _process;
@@ -78,8 +78,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private readonly IActorRef _kafka;
     private readonly LeadershipChecks _leaderships;
     private readonly IActorRef? _audit;
-    private readonly EventTrail? _events;
-    private IActorRef? _ownDoor;
+    private readonly EventRecorder? _events;
+    private IActorRef? _internalGateway;
     private IActorRef? _bucket;
     private IActorRef? _eventWriter;
     private IActorRef? _stopClient;
@@ -89,44 +89,44 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     private ClusterImage? _started;
     private ClusterImage? _lastImage;
 
-    public BrokerActor(BrokerSettings settings, NodeStorage storage, IReadOnlyList<IClientListener> listeners, NodeImage node, NodeViews views, NodeSurroundings world)
+    public BrokerActor(BrokerSettings settings, NodeStorage storage, IReadOnlyList<IClientListener> listeners, NodeImage node, NodeViews views, NodeEnvironment environment)
     {
-        (_settings, _process) = (settings, ProcessId.From(world.NewId()));
+        (_settings, _process) = (settings, ProcessId.From(environment.NewId()));
         var (image, directory, faults, meter) = views;
         (_image, _faults, _views) = (image, faults, views);
         BucketActor.Fence(storage.Bucket, image, settings.NodeId, Self);
-        var events = _events = settings.KeepsEvents ? new EventTrail(Self, settings.NodeId, storage.Clock) : null;
+        var events = _events = settings.KeepsEvents ? new EventRecorder(Self, settings.NodeId, storage.Clock) : null;
 
         // Props.Create reads plain locals of one block directly. It compiles any other expression, which would dominate the startup time.
-        var (self, identity, disk, clock, interval) = (settings.NodeId, world.Identity, storage, storage.Clock, settings.RetentionCheckInterval);
+        var (self, identity, disk, clock, interval) = (settings.NodeId, environment.Identity, storage, storage.Clock, settings.RetentionCheckInterval);
         var (defaults, partitionSettings, cleaning, flushThreads) = (settings.TopicDefaults, settings.Partition, settings.Cleaning, settings.FlushThreads);
         Func<NodeId, NodeThrottle?> throttleOf = node => ThrottleOf(node, image);
         var peers = new ReplicaPeers(_image);
-        var watch = Context.ActorOf(PeerWatchActor.Props(peers, _process, settings.Partition.Timing.MissedNodeHeartbeatsMax), "peers");
+        var watch = Context.ActorOf(PeerLivenessActor.Props(peers, _process, settings.Partition.Timing.MissedNodeHeartbeatsMax), "peers");
         var partitions = Context.ActorOf(
             Props.Create(() => new PartitionHostActor(self, defaults, partitionSettings, cleaning, flushThreads, disk, directory, throttleOf, peers, watch)), "partitions");
         _partitions = partitions;
         var serializer = new ControllerSerializer((ExtendedActorSystem)Context.System) { IsForLinks = true };
-        var transportSettings = new PeerTransportSettings(identity, Address.Parse(node.AkkaAddress), world.Members, serializer, clock);
+        var transportSettings = new PeerTransportSettings(identity, Address.Parse(node.AkkaAddress), environment.Members, serializer, clock);
         var transport = Context.ActorOf(PeerTransportActor.Props(transportSettings, peers), "transport");
         _clock = Context.ActorOf(ClockActor.Props(self, storage, image, transport, events), "clock");
-        _controller = StartController(node, world, new LocalNode(Self, partitions, transport, watch, image, directory, storage));
-        var (groups, metadata, served) = (settings.Groups with { NewId = world.NewId, Events = events }, SeenByClients(), faults?.Partitions ?? directory);
+        _controller = StartController(node, environment, new LocalNode(Self, partitions, transport, watch, image, directory, storage));
+        var (groups, metadata, served) = (settings.Groups with { NewId = environment.NewId, Events = events }, SeenByClients(), faults?.Partitions ?? directory);
         _groups = Context.ActorOf(Props.Create(() => new GroupsActor(self, groups, metadata, served, clock)), "groups");
         var (positions, transactions) = (_groups, settings.Transactions with { Events = events });
         _transactions = Context.ActorOf(
             Props.Create(() => new TransactionsActor(self, transactions, metadata, served, clock, positions, transport)), "transactions");
         var deadLetters = Context.ActorOf(
-            Props.Create(() => new DeadLettersActor(self, defaults, metadata, served, world.NewId, transport)), "dead-letters");
+            Props.Create(() => new DeadLettersActor(self, defaults, metadata, served, environment.NewId, transport)), "dead-letters");
         var shares = StartShares(new ShareServices(self, groups, defaults, metadata, served, clock, _groups, transport, deadLetters));
         Context.ActorOf(Props.Create(() => new JanitorActor(partitions, interval)), "janitor");
         var space = settings.Space;
         Context.ActorOf(Props.Create(() => new DiskWatchActor(disk, space, events)).WithDispatcher("broker.io-dispatcher"), "disk-watch");
         _audit = settings.Security.IsAudited ? StartAudit(storage, settings.Security.AuditTopic) : null;
-        var security = _audit is null ? world.Security : world.Security with { Audit = new AuditTrail(_audit, settings.NodeId.Value, storage.Clock) };
+        var security = _audit is null ? environment.Security : environment.Security with { Audit = new AuditTrail(_audit, settings.NodeId.Value, storage.Clock) };
         var services = new NodeServices(
             self, metadata, served, partitions, _groups, settings.Kafka, defaults, settings.AutoCreateTopics, storage,
-            new PeerServices(identity, transport, new ReplicaDoor(image, directory, watch)))
+            new PeerServices(identity, transport, new InboundReplicaRouter(image, directory, watch)))
         {
             Security = security,
             Transactions = _transactions,
@@ -134,24 +134,24 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             BuiltInDefaults = settings.BuiltInTopicDefaults,
             DefaultReplicas = settings.DefaultReplicas,
             DefaultPartitions = settings.DefaultPartitions,
-            FetchSessions = new FetchSessions(settings.Kafka.FetchSessionsMax, world.NewId),
+            FetchSessions = new FetchSessions(settings.Kafka.FetchSessionsMax, environment.NewId),
             Times = meter?.Requests,
-            Positions = settings.Groups.Positions,
+            Positions = settings.Groups.OffsetCache,
             Events = events,
         };
-        var (doors, table) = (listeners, faults?.Table ?? RequestTable.Default());
+        var (clientListeners, table) = (listeners, faults?.Table ?? RequestTable.Default());
         _leaderships = new LeadershipChecks(self, image, directory, _log);
-        _kafka = Context.ActorOf(Props.Create(() => new KafkaListenerActor(doors, services, table)), "kafka");
+        _kafka = Context.ActorOf(Props.Create(() => new KafkaListenerActor(clientListeners, services, table)), "kafka");
         _services = services;
         Context.Watch(transport);
         Serve(deadLetters);
     }
 
-    private IActorRef StartController(NodeImage node, NodeSurroundings world, LocalNode local)
+    private IActorRef StartController(NodeImage node, NodeEnvironment environment, LocalNode local)
     {
         var settings = new ControllerSettings(
             node, _settings.TopicDefaults, _settings.DefaultPartitions, _settings.DefaultReplicas, _settings.PartitionsMax,
-            _settings.PartitionsTotalMax, _settings.Cluster, world.NewId, world.Random, _events)
+            _settings.PartitionsTotalMax, _settings.Cluster, environment.NewId, environment.Random, _events)
         {
             Process = _process,
             Timing = _settings.Partition.Timing,
@@ -175,25 +175,25 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             _controller.Forward(lag);
         });
         Receive<ReplicaLost>(lost => _controller.Forward(lost));
-        Receive<PartitionFenced>(OnFenced);
+        Receive<PartitionFenced>(OnPartitionFailed);
         Receive<LeadersLate>(_ => OnLeadersLate());
-        Receive<LookForLeaderships>(_ => _leaderships.Run().ForEach(report => _controller.Tell(report)));
+        Receive<CheckLeaderships>(_ => _leaderships.Run().ForEach(report => _controller.Tell(report)));
         Receive<BucketUsed>(_ => StartBucket());
         Receive<AwaitReady>(_ => OnAwaitReady());
         Receive<StopBroker>(_ => OnStop());
         Receive<ClockMoved>(_ => OnClockMoved());
         Receive<GroupChanged>(changed => _controller.Forward(changed));
         Receive<CheckTransaction>(_transactions.Forward);
-        Receive<WriteForNode>(letter => OwnDoor().Tell(letter, letter.Correlation == 0 && _audit is not null ? _audit : ActorRefs.Nobody));
+        Receive<WriteForNode>(request => InternalGateway().Tell(request, request.Correlation == 0 && _audit is not null ? _audit : ActorRefs.Nobody));
         Receive<WrittenForNode>(written => _eventWriter?.Tell(new Produced(written.Topic, written.Partition, written.Offset, written.Correlation)));
         Receive<MajorityReach>(reach => _events?.AddOutage(reach.Lost));
         Receive<WriteEvent>(command => EventWriter().Tell(command));
         Receive<IDeadLetterMessage>(deadLetters.Forward);
         Receive<IClockRpc>(_clock.Forward);
         Receive<IShareRpc>(_services.Shares.Forward);
-        Receive<INodeLetter>(_transactions.Forward);
+        Receive<ICoordinatorRpc>(_transactions.Forward);
         Receive<ClusterLeft>(_ => OnLeft());
-        Receive<LeadershipHandedOver>(_ => OnHandedOver());
+        Receive<LeadershipTransferred>(_ => OnTransferred());
         Receive<PartitionsClosed>(_ => OnPartitionsClosed());
     }
 
@@ -227,21 +227,21 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             }
         }
 
-        Timers.StartSingleTimer(new LeadersLate(), new LeadersLate(), LeadersPatience);
+        Timers.StartSingleTimer(new LeadersLate(), new LeadersLate(), LeadersTimeout);
         _kafka.Tell(new ServeClients());
         (RemoteEnds, IActorRef)? remote = null;
         if (_settings.Door.IsEnabled)
         {
-            var (services, door) = (_services, _settings.Door);
+            var (services, gateway) = (_services, _settings.Door);
             var ends = new RemoteEnds();
-            var opened = Context.ActorOf(Props.Create(() => new DoorActor(services, door, false)), "door");
+            var opened = Context.ActorOf(Props.Create(() => new GatewayActor(services, gateway, false)), "door");
             remote = (ends, Context.ActorOf(Props.Create(() => new RemoteEndsActor(ends, opened)), "remote-ends"));
         }
 
         if (_audit is not null)
         {
-            var own = OwnDoor();
-            _audit.Tell(new AuditDoor(record => own.Tell(new OwnProduce(record), _audit)));
+            var own = InternalGateway();
+            _audit.Tell(new SetAuditWriter(record => own.Tell(new InternalProduce(record), _audit)));
         }
 
         if (_services.Storage.Bucket.IsShared || _services.Storage.Files.FolderExists(_services.Storage.Bucket.Options.Url))
@@ -249,9 +249,9 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             StartBucket();
         }
 
-        _views.Meter?.Show(new NodeReadings(_services, _views.Image, _views.Directory, _settings.Groups.Positions, remote));
+        _views.Meter?.Show(new NodeMetricsSource(_services, _views.Image, _views.Directory, _settings.Groups.OffsetCache, remote));
 
-        AnswerIfReady();
+        RespondIfReady();
     }
 
     private void StartBucket()
@@ -260,16 +260,16 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         {
             var node = new BucketContext(
                 _settings.NodeId, _services.Storage.Bucket, new ClusterMetadata(_image, _controller), _views.Directory, _groups,
-                _settings.Groups.Positions, _settings.TopicDefaults, _settings.Security.AuditTopic, _services.Storage.Clock);
+                _settings.Groups.OffsetCache, _settings.TopicDefaults, _settings.Security.AuditTopic, _services.Storage.Clock);
             _bucket = Context.ActorOf(Props.Create(() => new BucketActor(node)), "bucket");
         }
     }
 
     /// <summary>The internal gateway that writes audit entries and events to their topics. Created on first use.</summary>
-    private IActorRef OwnDoor()
+    private IActorRef InternalGateway()
     {
-        var (services, door) = (_services, _settings.Door);
-        return _ownDoor ??= Context.ActorOf(Props.Create(() => new DoorActor(services, door, true)), "own-door");
+        var (services, gateway) = (_services, _settings.Door);
+        return _internalGateway ??= Context.ActorOf(Props.Create(() => new GatewayActor(services, gateway, true)), "own-door");
     }
 
     /// <summary>Created for the first event, to keep startup fast.</summary>
@@ -277,8 +277,8 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     {
         if (_eventWriter is null)
         {
-            var (trail, door) = (_events!, OwnDoor());
-            Action<Produce, IActorRef> write = (record, writer) => door.Tell(new OwnProduce(record), writer);
+            var (trail, gateway) = (_events!, InternalGateway());
+            Action<Produce, IActorRef> write = (record, writer) => gateway.Tell(new InternalProduce(record), writer);
             _eventWriter = Context.ActorOf(Props.Create(() => new EventWriterActor(trail, write)), "events");
         }
 
@@ -323,7 +323,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         if (IsKnown(_image.Current, elected.Partition, elected.Epoch))
         {
             _missingLeaders.Remove(elected.Partition);
-            AnswerIfReady();
+            RespondIfReady();
         }
         else
         {
@@ -332,16 +332,16 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Readiness does not wait for a failed partition.</summary>
-    private void OnFenced(PartitionFenced fenced)
+    private void OnPartitionFailed(PartitionFenced fenced)
     {
-        _events?.AddFence(fenced);
+        _events?.AddFailure(fenced);
         _missingLeaders.Remove(fenced.Partition);
-        AnswerIfReady();
+        RespondIfReady();
     }
 
     private void OnLeadersLate()
     {
-        Timers.StartPeriodicTimer(nameof(LookForLeaderships), new LookForLeaderships(), LeadershipsInterval);
+        Timers.StartPeriodicTimer(nameof(CheckLeaderships), new CheckLeaderships(), LeadershipsInterval);
         if (_missingLeaders.Count == 0)
         {
             return;
@@ -351,7 +351,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             "No leader yet for {0} of this node's partitions, such as {1}. They may need a replica on a node that is not there: start it. Where most replicas have lost their disks, see docs/disaster-recovery.md",
             _missingLeaders.Count, _missingLeaders.Keys.First());
         _missingLeaders.Clear();
-        AnswerIfReady();
+        RespondIfReady();
     }
 
     /// <summary>Whether readiness need not wait for a partition: the metadata shows this node's election or another leader, or too few replicas are online for an election.</summary>
@@ -390,7 +390,7 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             }
         }
 
-        AnswerIfReady();
+        RespondIfReady();
     }
 
     private void OnAwaitReady()
@@ -398,13 +398,13 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         _waitingForReady.Add(Sender);
         if (_started is null)
         {
-            RefuseIfHopeless();
+            FailStartIfRejected();
         }
 
-        AnswerIfReady();
+        RespondIfReady();
     }
 
-    private void AnswerIfReady()
+    private void RespondIfReady()
     {
         if (!IsReady)
         {
@@ -447,11 +447,11 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
         }
 
         _hasLeft = true;
-        _partitions.Tell(new HandOverLeaderships());
+        _partitions.Tell(new TransferAllLeaderships());
     }
 
     /// <summary>The listener stops only now, because peers need it for the leadership transfers.</summary>
-    private void OnHandedOver()
+    private void OnTransferred()
     {
         Context.Stop(_kafka);
         Context.Stop(_services.Shares);
@@ -469,10 +469,10 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
 
         _log.Error("Node {0} may not be part of the cluster: {1}", _settings.NodeId, rejected.Reason);
         _refusal = $"node {_settings.NodeId} may not be part of the cluster: {rejected.Reason}";
-        RefuseIfHopeless();
+        FailStartIfRejected();
     }
 
-    private void RefuseIfHopeless()
+    private void FailStartIfRejected()
     {
         if (_refusal is { } refusal)
         {
@@ -506,17 +506,17 @@ internal sealed class BrokerActor : ReceiveActor, IWithTimers
             reason,
             awaitsSpace ? "Free disk space: the controller then recovers without a restart" : "Fix the disk, and restart the node");
         _refusal ??= reason;
-        RefuseIfHopeless();
+        FailStartIfRejected();
     }
 
     private void OnFailed(NodeFailed failed)
     {
         _refusal ??= failed.Reason;
-        RefuseIfHopeless();
+        FailStartIfRejected();
         Context.Stop(Self);
     }
 
     private sealed record LeadersLate;
 
-    private sealed record LookForLeaderships;
+    private sealed record CheckLeaderships;
 }

@@ -228,18 +228,18 @@ public sealed class BrokerNode : IAsyncDisposable
     internal async Task AwaitTopicAsync(string topic, CancellationToken ct)
     {
         var found = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _views.Image.Published += Look;
+        _views.Image.Published += CheckTopic;
         try
         {
-            Look();
+            CheckTopic();
             await found.Task.WaitAsync(ct).ConfigureAwait(false);
         }
         finally
         {
-            _views.Image.Published -= Look;
+            _views.Image.Published -= CheckTopic;
         }
 
-        void Look()
+        void CheckTopic()
         {
             if (_views.Image.Current.Topic(topic) is not null) found.TrySetResult();
         }
@@ -270,7 +270,7 @@ public sealed class BrokerNode : IAsyncDisposable
     }
 
     /// <inheritdoc cref="NodeSecurity.LogIn"/>
-    internal Security.Access.ClientRights? LogIn(string? user, string password, string address) => _security.LogIn(user, password, address);
+    internal Security.Access.ClientPermissions? LogIn(string? user, string password, string address) => _security.LogIn(user, password, address);
 
     /// <summary>Stops serving clients, flushes and closes everything.</summary>
     public async Task StopAsync()
@@ -357,7 +357,7 @@ public sealed class BrokerNode : IAsyncDisposable
             PlacesOf(listeners, cluster.SelfAddress.Host),
             new SocketPeerNetwork(security.Certificates));
         var (image, directory) = (new PublishedImage(), new PartitionDirectory());
-        var surroundings = new NodeSurroundings(
+        var surroundings = new NodeEnvironment(
             Props.Create<ClusterMembersActor>(peers.Count == 0).WithDispatcher("broker.control-dispatcher"),
             identity, new Random(options.Seed ?? data.Id.GetHashCode()), Guid.NewGuid)
 #pragma warning restore RS0030
@@ -379,8 +379,8 @@ public sealed class BrokerNode : IAsyncDisposable
         broker = system.ActorOf(
             Props.Create(() => new BrokerActor(settings, storage, served, address, views, surroundings)), NodeFailure.RootName);
         system.ActorOf(Props.Create<KafkaAddressActor>(HostAddress.Text(address.Host, address.Port)), KafkaAddressLookup.Name);
-        security.TellOfNames(listeners.Where(listener => listener.IsTls).Select(listener => listener.AdvertisedHost));
-        security.TellIfOpen(settings);
+        security.WarnOfUncoveredHosts(listeners.Where(listener => listener.IsTls).Select(listener => listener.AdvertisedHost));
+        security.WarnIfUnsecured(settings);
         return new BrokerNode(system, settings, data, broker, views, listeners, security);
     }
 
@@ -389,11 +389,11 @@ public sealed class BrokerNode : IAsyncDisposable
         [.. listeners.DistinctBy(listener => listener.Name).Select(listener => new ListenerAddress(listener.Name, listener.AdvertisedHost, listener.AdvertisedPort))];
 
     /// <summary>The addresses at which peers reach this node: the listener named <c>peers</c>, if there is one. Otherwise each listener's bound address (the Akka host for a wildcard) comes first, because the advertised address may be reachable only by clients.</summary>
-    private static ImmutableArray<PeerPlace> PlacesOf(IReadOnlyList<SocketListener> listeners, string akkaHost)
+    private static ImmutableArray<PeerEndpoint> PlacesOf(IReadOnlyList<SocketListener> listeners, string akkaHost)
     {
         var forPeers = listeners.Where(listener => listener.Name == "peers").ToArray();
-        var advertised = (forPeers.Length > 0 ? forPeers : listeners).Select(listener => new PeerPlace(listener.AdvertisedHost, listener.AdvertisedPort, listener.IsTls));
-        var direct = listeners.Select(listener => new PeerPlace(HostAddress.IsAny(listener.Host) ? akkaHost : listener.Host, listener.Port, listener.IsTls));
+        var advertised = (forPeers.Length > 0 ? forPeers : listeners).Select(listener => new PeerEndpoint(listener.AdvertisedHost, listener.AdvertisedPort, listener.IsTls));
+        var direct = listeners.Select(listener => new PeerEndpoint(HostAddress.IsAny(listener.Host) ? akkaHost : listener.Host, listener.Port, listener.IsTls));
         return [.. (forPeers.Length > 0 ? advertised : direct.Concat(advertised)).Distinct()];
     }
 

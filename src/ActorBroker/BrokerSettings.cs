@@ -99,7 +99,7 @@ public sealed record BrokerSettings(
             ObjectStore = ObjectStoreSettings.Read(at.At("object-store")),
         };
         RequireSeeds(config);
-        RequireWholeSecurity(settings.Kafka.Listeners, settings.HttpUsesTls, settings.Security);
+        ValidateSecurity(settings.Kafka.Listeners, settings.HttpUsesTls, settings.Security);
         if (settings.Security.Tls is { Authorities: null } && config.GetBoolean("akka.remote.dot-netty.tcp.enable-ssl", false))
         {
             throw new SettingsException("broker.security.authorities", "broker.security.authorities is missing, and akka.remote.dot-netty.tcp.enable-ssl is on: any holder of a certificate from a public CA could join as a node.");
@@ -109,7 +109,7 @@ public sealed record BrokerSettings(
     }
 
     /// <summary>Rejects an incomplete security configuration, which would only look secure.</summary>
-    private static void RequireWholeSecurity(IReadOnlyList<ListenerSettings> listeners, bool httpUsesTls, SecuritySettings security)
+    private static void ValidateSecurity(IReadOnlyList<ListenerSettings> listeners, bool httpUsesTls, SecuritySettings security)
     {
         foreach (var listener in listeners)
         {
@@ -119,8 +119,8 @@ public sealed record BrokerSettings(
                 listener.Certificates == ClientCertificates.None || security.Tls?.Authorities is not null,
                 "broker.security.authorities", $"is missing, and {place}.client-certificates requires client certificates: name the PEM file with the CA that issues them.");
             Require(
-                !listener.Mechanisms.Contains(LoginDesk.Token) || security.Logins.Tokens is not null,
-                "broker.security.oauth.keys", $"is missing, and {place}.mechanisms has {LoginDesk.Token}: configure the token issuer.");
+                !listener.Mechanisms.Contains(SaslMechanisms.Token) || security.Logins.Tokens is not null,
+                "broker.security.oauth.keys", $"is missing, and {place}.mechanisms has {SaslMechanisms.Token}: configure the token issuer.");
         }
 
         Require(!httpUsesTls || security.Tls is not null, "broker.security.certificate", "is missing, and broker.http.tls is on: name the PEM file with the node's certificate.");

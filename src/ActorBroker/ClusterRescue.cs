@@ -18,9 +18,9 @@ namespace ActorBroker;
 public sealed class ClusterRescue : IDisposable
 {
     /// <summary>Exceeds the number of elections that this node can have missed.</summary>
-    private const int EpochsUnknown = 1000;
+    private const int EpochMargin = 1000;
 
-    private static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(2);
 
     private readonly DataFolder _data;
     private readonly NodeStorage _storage;
@@ -39,7 +39,7 @@ public sealed class ClusterRescue : IDisposable
         _self = state.Image.Nodes.GetValueOrDefault(self) ?? throw new NodeStartException($"node {self} has not been part of the cluster yet: its metadata does not name it");
         _lost = [.. lost.Distinct().Select(node => state.Image.Nodes.GetValueOrDefault(new NodeId(node))
             ?? throw new NodeStartException($"there is no node {node}: node {self} knows nodes {Names(state.Image.Nodes.Values)}"))];
-        RequireNeed(StateOf(last), lost);    // after checking the IDs, so that a typo is reported as one
+        RequireLostMajority(StateOf(last), lost);    // after checking the IDs, so that a typo is reported as one
         if (_lost.Contains(_self))
         {
             throw new NodeStartException($"node {self} cannot be listed as lost: name the nodes that are lost");
@@ -51,13 +51,13 @@ public sealed class ClusterRescue : IDisposable
             new NodeStatusChanged(self.Value, IsAlive: true, _self.IsDrained, IsLeaving: false),
             .. _lost.Select(node => new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, node.IsLeaving, IsGivenUp: true)),
         ];
-        var losses = LossPlan.Of(state.Apply(events, state.Image.Version).Image, node => _lost.Any(each => each.Id == node));
+        var losses = UncleanElectionPlan.Of(state.Apply(events, state.Image.Version).Image, node => _lost.Any(each => each.Id == node));
         _events = [.. events, new ReplicasGivenUp([.. losses.Select(loss => loss.Remaining)], [.. _lost.Select(node => node.FolderId)])];
         Plan =
         [
             $"node {self} knows nodes {Names(state.Image.Nodes.Values)} and {Words.Count(state.Image.Topics.Count, "topic")}; its metadata ends at offset {store.End}",
             $"the cluster continues from there: changes to topics, settings and members known only to node{(_lost.Length == 1 ? "" : "s")} {Names(_lost)} are lost",
-            losses.Count > 0 ? $"without them, {LossPlan.TextOf(losses)}"
+            losses.Count > 0 ? $"without them, {UncleanElectionPlan.TextOf(losses)}"
                 : _lost.Any(node => node.IsGivenUp) ? "some of them were removed earlier: those losses were reported then, and are no longer in the metadata; nothing more is lost"
                 : "every partition has most of its replicas elsewhere: no records are lost",
             .. _left.Length == 0 ? Array.Empty<string>()
@@ -127,10 +127,10 @@ public sealed class ClusterRescue : IDisposable
     {
         foreach (var node in _lost)
         {
-            using var patience = new CancellationTokenSource(AnswersWithin);
+            using var timeout = new CancellationTokenSource(ProbeTimeout);
             try
             {
-                using var answer = await new SocketPeerNetwork().ConnectAsync(new PeerPlace(node.Host, node.Port), patience.Token).ConfigureAwait(false);
+                using var response = await new SocketPeerNetwork().ConnectAsync(new PeerEndpoint(node.Host, node.Port), timeout.Token).ConfigureAwait(false);
                 return node.Id.Value;
             }
             catch (Exception gone) when (gone is IOException or OperationCanceledException)
@@ -149,7 +149,7 @@ public sealed class ClusterRescue : IDisposable
         try
         {
             var state = StateOf(_last);
-            var epoch = checked(Math.Max(state.Epoch, _store.Log.LastEpoch.Value) + EpochsUnknown);
+            var epoch = checked(Math.Max(state.Epoch, _store.Log.LastEpoch.Value) + EpochMargin);
             var alone = state.ToHardState().Alone(new ReplicaId(_self.Id.Value, state.Incarnation), epoch);
             var next = ReplicaState.Of(state.GroupId, state.Incarnation, alone, state.Boot);
             // Write the membership first: with only the records, this node could win an election among the old voters.
@@ -173,7 +173,7 @@ public sealed class ClusterRescue : IDisposable
     }
 
     /// <summary>Requires that the majority of voters is lost. Otherwise the rest still form a quorum, and may have newer metadata.</summary>
-    private static void RequireNeed(ReplicaState state, IReadOnlyCollection<int> lost)
+    private static void RequireLostMajority(ReplicaState state, IReadOnlyCollection<int> lost)
     {
         var voters = state.Memberships[^1].Voters;
         var left = voters.Where(voter => !lost.Contains(voter.Node)).ToArray();

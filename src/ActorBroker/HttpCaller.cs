@@ -8,19 +8,19 @@ namespace ActorBroker;
 /// <summary>The sender of an HTTP request. The node acts for it with an unrestricted internal client, so these permissions are the only check.</summary>
 /// <remarks>Owner: one request; one thread at a time.</remarks>
 /// <param name="clientId">The API's name in the audit log.</param>
-internal sealed class HttpCaller(BrokerNode node, string clientId, ClientRights rights, string address)
+internal sealed class HttpCaller(BrokerNode node, string clientId, ClientPermissions permissions, string address)
 {
-    public string User => rights.User;
+    public string User => permissions.User;
 
     public string Address => address;
 
     /// <summary>The user that per-user limits apply to, or null if the caller is unrestricted.</summary>
-    public string? BoundUser => rights.IsBound ? rights.User : null;
+    public string? BoundUser => permissions.IsBound ? permissions.User : null;
 
     /// <summary>An unauthenticated client without this permission is not served at all.</summary>
-    public bool SeesSomeTopic => rights.AllowsSome(AccessOperation.Describe, ResourceKind.Topic);
+    public bool SeesSomeTopic => permissions.AllowsSome(AccessOperation.Describe, ResourceKind.Topic);
 
-    public bool SeesCluster => Has(Need.OnCluster(AccessOperation.Describe));
+    public bool SeesCluster => Has(RequiredPermission.OnCluster(AccessOperation.Describe));
 
     /// <summary>Verifies a password and audits the result.</summary>
     /// <param name="user">Null for an unauthenticated client.</param>
@@ -28,30 +28,30 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientRights 
     /// <returns>Null: user or password are wrong.</returns>
     public static HttpCaller? LogIn(BrokerNode node, string clientId, string? user, string password, string address, string how)
     {
-        if (node.LogIn(user, password, address) is not { } rights)
+        if (node.LogIn(user, password, address) is not { } permissions)
         {
-            node.Clients.Audit?.Add(user!, address, clientId, AuditTrail.Login, how, "wrong user or password");
+            node.Clients.Audit?.Add(user!, address, clientId, AuditTrail.Authentication, how, "wrong user or password");
             return null;
         }
 
-        if (user is not null) node.Clients.Audit?.AddRepeatedLogin(user, address, clientId, how);
-        return new HttpCaller(node, clientId, rights, address);
+        if (user is not null) node.Clients.Audit?.AddRepeatedAuthentication(user, address, clientId, how);
+        return new HttpCaller(node, clientId, permissions, address);
     }
 
     /// <summary>Audits the rejection of an unidentified caller.</summary>
     /// <returns><paramref name="why"/>, for the response.</returns>
-    public static string TurnAway(BrokerNode? node, string clientId, string address, string method, string path, string why)
+    public static string Reject(BrokerNode? node, string clientId, string address, string method, string path, string why)
     {
-        node?.Clients.Audit?.Add(ClientRights.Anonymous, address, clientId, AuditTrail.Connect, $"{method} {path}", why);
+        node?.Clients.Audit?.Add(ClientPermissions.Anonymous, address, clientId, AuditTrail.Connect, $"{method} {path}", why);
         return why;
     }
 
-    public bool Has(Need need) => need.IsMet(rights);
+    public bool Has(RequiredPermission need) => need.IsMet(permissions);
 
     /// <summary>Audits a denied permission.</summary>
     /// <param name="what">What the request is about.</param>
     /// <returns>The error message for the caller.</returns>
-    public string Refuse(Need need, string action, string what)
+    public string Refuse(RequiredPermission need, string action, string what)
     {
         var why = $"{User} is not allowed to: {need}";
         Audit(action, what, why);
@@ -61,18 +61,18 @@ internal sealed class HttpCaller(BrokerNode node, string clientId, ClientRights 
     /// <param name="refusal">Null: it is allowed.</param>
     public void Audit(string action, string what, string? refusal) => node.Clients.Audit?.Add(User, address, clientId, action, what, refusal);
 
-    public bool SeesTopic(string topic) => rights.Allows(AccessOperation.Describe, ResourceKind.Topic, topic);
+    public bool SeesTopic(string topic) => permissions.Allows(AccessOperation.Describe, ResourceKind.Topic, topic);
 
-    public bool SeesGroup(string group) => rights.Allows(AccessOperation.Describe, ResourceKind.Group, group);
+    public bool SeesGroup(string group) => permissions.Allows(AccessOperation.Describe, ResourceKind.Group, group);
 
-    public bool MayRead(string topic) => rights.Allows(AccessOperation.Read, ResourceKind.Topic, topic);
+    public bool MayRead(string topic) => permissions.Allows(AccessOperation.Read, ResourceKind.Topic, topic);
 
-    public bool MayWrite(string topic) => rights.Allows(AccessOperation.Write, ResourceKind.Topic, topic);
+    public bool MayWrite(string topic) => permissions.Allows(AccessOperation.Write, ResourceKind.Topic, topic);
 
     /// <summary>Whether the caller may create at least one topic.</summary>
-    public bool MayCreateTopics => rights.AllowsSome(AccessOperation.Create, ResourceKind.Topic) || Has(Need.OnCluster(AccessOperation.Create));
+    public bool MayCreateTopics => permissions.AllowsSome(AccessOperation.Create, ResourceKind.Topic) || Has(RequiredPermission.OnCluster(AccessOperation.Create));
 
     /// <summary>The operations allowed on a resource, so that the console offers only those.</summary>
     public AccessOperation[] OperationsOn(ResourceKind resource, string name) =>
-        [.. AccessRule.OperationsOn(resource).Where(operation => rights.Allows(operation, resource, name))];
+        [.. AccessRule.OperationsOn(resource).Where(operation => permissions.Allows(operation, resource, name))];
 }

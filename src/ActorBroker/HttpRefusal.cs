@@ -17,7 +17,7 @@ internal sealed class HttpRefusal(int status, string message) : Exception(messag
         (int)HttpStatusCode.ServiceUnavailable,
         "This node is starting, stopping, or waiting for a majority of its cluster. See its log, or try another node.");
 
-    public static HttpRefusal WrongLogin() => new((int)HttpStatusCode.Unauthorized, "Wrong user or password.");
+    public static HttpRefusal WrongAuthentication() => new((int)HttpStatusCode.Unauthorized, "Wrong user or password.");
 
     public static HttpRefusal BadRequest(string message) => new((int)HttpStatusCode.BadRequest, message);
 

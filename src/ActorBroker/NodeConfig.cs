@@ -26,7 +26,7 @@ internal static class NodeConfig
         """;
 
     /// <summary>Environment variables that a container image sets. Any file overrides them.</summary>
-    private const string Surroundings = """
+    private const string EnvironmentSettings = """
         broker { data-dir = ${?ACTORBROKER_DATA}, kafka.host = ${?ACTORBROKER_HOST}, http.host = ${?ACTORBROKER_HOST} }
         akka.remote.dot-netty.tcp.hostname = ${?ACTORBROKER_HOST}
         """;
@@ -84,7 +84,7 @@ internal static class NodeConfig
     {
         var tcp = config.GetConfig("akka.remote.dot-netty.tcp");
         var host = tcp.GetString("public-hostname", "") is { Length: > 0 } shown ? shown : tcp.GetString("hostname", "");
-        var port = tcp.GetInt("public-port") is > 0 and var told ? told : tcp.GetInt("port");
+        var port = tcp.GetInt("public-port") is > 0 and var publicPort ? publicPort : tcp.GetInt("port");
         if (HostAddress.IsAny(host))
         {
             host = HostAddress.Dialable(host);    // it is advertised to other nodes
@@ -99,13 +99,13 @@ internal static class NodeConfig
         var seeds = PeersFile.Seeds([.. configuredSeeds], [.. knownPeers], node, self);
         var shownHost = Quote(host);
         // Only the first seed may form a cluster, so it waits longer for an existing one. The other nodes retry their join quickly.
-        var patience = seeds.Count > 0 && seeds[0] != self && !config.HasPath("akka.cluster.seed-node-timeout") ? "\nakka.cluster.seed-node-timeout = 1s" : "";
+        var timeout = seeds.Count > 0 && seeds[0] != self && !config.HasPath("akka.cluster.seed-node-timeout") ? "\nakka.cluster.seed-node-timeout = 1s" : "";
         var witness = peers.Count == 0 && Discovery.Read(config) is { NeedsWitness: true } ? "\nakka.cluster.min-nr-of-members = 2" : "";
         var whole = ConfigurationFactory.ParseString(
             $"akka.remote.dot-netty.tcp.public-hostname = {shownHost}\n{NodeGuardianStrategy.Setting}\n"
             + $"akka.cluster {{ roles = [broker, {ClusterMembersActor.RolePrefix}{node}, "
             + $"{ClusterMembersActor.FolderRolePrefix}{folder:N}], "
-            + $"seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{patience}{witness}\n{transport}").WithFallback(config);
+            + $"seed-nodes = [{string.Join(", ", seeds.Select(Quote))}] }}{timeout}{witness}\n{transport}").WithFallback(config);
         return new Config(new HoconRoot(whole.Root));    // flattened, because Akka searches every fallback layer for each section
     }
 
@@ -114,7 +114,7 @@ internal static class NodeConfig
     {
         if (!options.IsEmbedded)
         {
-            yield return Parse(new HoconSource("environment", Surroundings));
+            yield return Parse(new HoconSource("environment", EnvironmentSettings));
         }
 
         if (options.ConfigFile is { } file)

@@ -22,19 +22,19 @@ internal sealed class NodeSecurity
     private const int KeysBytesMax = ByteSizes.MiB;
     private static readonly TimeSpan KeysTimeout = TimeSpan.FromSeconds(10);
     private readonly SecuritySettings _settings;
-    private readonly LogGate _wrongPasswords;
-    private readonly LogGate _warnings;
+    private readonly LogRateLimiter _wrongPasswords;
+    private readonly LogRateLimiter _warnings;
     private AccessSettings _access;
     private ActorSystem? _system;
     private PublishedImage? _image;
-    private LoginDesk? _desk;
+    private SaslMechanisms? _mechanisms;
 
     /// <exception cref="NodeStartException">A certificate cannot be used; the message names the file.</exception>
     public NodeSecurity(SecuritySettings settings, TimeProvider clock)
     {
         (_settings, _access) = (settings, settings.Access);
-        _warnings = new LogGate(clock, TimeSpan.FromMinutes(1), linesMax: 20);
-        _wrongPasswords = new LogGate(clock, TimeSpan.FromSeconds(5), linesMax: 5, sourceLinesMax: 1);
+        _warnings = new LogRateLimiter(clock, TimeSpan.FromMinutes(1), linesMax: 20);
+        _wrongPasswords = new LogRateLimiter(clock, TimeSpan.FromSeconds(5), linesMax: 5, sourceLinesMax: 1);
         try
         {
             Certificates = settings.Tls is { } tls ? new NodeCertificates(tls, clock, what => _system?.Log.Warning("{0}", what)) : null;
@@ -79,7 +79,7 @@ internal sealed class NodeSecurity
     {
         _image = image;
 #pragma warning disable RS0030 // a secret must not be predictable
-        _desk = new LoginDesk(_settings.Logins, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes, ReadKeysAsync, clock)
+        _mechanisms = new SaslMechanisms(_settings.Logins, user => image.Current.Users.GetValueOrDefault(user)?.Credentials ?? [], RandomNumberGenerator.GetBytes, ReadKeysAsync, clock)
         {
             Warn = Warn,
         };
@@ -89,7 +89,7 @@ internal sealed class NodeSecurity
             _access = _access with { FindAuditTopic = () => AuditTopic.In(image.Current) };
         }
 
-        return new ClientSecurity(_access, _settings.CertificateUser, _desk)
+        return new ClientSecurity(_access, _settings.CertificateUser, _mechanisms)
         {
             CertificateRules = _settings.CertificateRules,
             DisconnectsOnPasswordChange = _settings.DisconnectsOnPasswordChange,
@@ -100,29 +100,29 @@ internal sealed class NodeSecurity
     /// <summary>The rights of a caller of the HTTP port.</summary>
     /// <param name="user">Null for an anonymous caller.</param>
     /// <returns>Null: user or password are wrong.</returns>
-    public ClientRights? LogIn(string? user, string password, string address)
+    public ClientPermissions? LogIn(string? user, string password, string address)
     {
-        var rights = new ClientRights(_access, () => _image!.Current.Access, address);
+        var permissions = new ClientPermissions(_access, () => _image!.Current.Access, address);
         if (user is not null)
         {
-            if (_desk!.Users.Recognize(user, password) is null)
+            if (_mechanisms!.Users.Verify(user, password) is null)
             {
                 if (_wrongPasswords.TryPass(out var held, address))
                 {
-                    _system!.Log.Warning("HTTP client {0}: wrong user or password{1}", address, LogGate.More(held));
+                    _system!.Log.Warning("HTTP client {0}: wrong user or password{1}", address, LogRateLimiter.More(held));
                 }
 
                 return null;
             }
 
-            rights.User = user;
+            permissions.User = user;
         }
 
-        return rights;
+        return permissions;
     }
 
     /// <summary>Warns about advertised hosts that the certificate does not cover, because clients would reject it.</summary>
-    public void TellOfNames(IEnumerable<string> advertised)
+    public void WarnOfUncoveredHosts(IEnumerable<string> advertised)
     {
         foreach (var host in advertised.Distinct().Where(host => Certificates?.Certificate.MatchesHostname(host) == false))
         {
@@ -131,37 +131,37 @@ internal sealed class NodeSecurity
     }
 
     /// <summary>Returns one warning for each insecure part of the configuration.</summary>
-    public static IEnumerable<string> Openings(BrokerSettings settings, Config config)
+    public static IEnumerable<string> SecurityWarnings(BrokerSettings settings, Config config)
     {
         var tcp = config.GetConfig("akka.remote.dot-netty.tcp");
-        var (akkaHost, keepsRights) = (tcp.GetString("hostname"), settings.Security.Access.IsOn);
+        var (akkaHost, authorizes) = (tcp.GetString("hostname"), settings.Security.Access.IsOn);
         var reached = settings.Kafka.Listeners.Select(listener => listener.Host).Append(akkaHost).Where(host => !HostAddress.IsLocal(host)).Distinct().ToArray();
-        if (keepsRights && !tcp.GetBoolean("enable-ssl") && reached.Contains(akkaHost))
+        if (authorizes && !tcp.GetBoolean("enable-ssl") && reached.Contains(akkaHost))
         {
             yield return $"Any host that reaches the Akka port of this node at {akkaHost} can join the cluster with full access: set akka.remote.dot-netty.tcp.enable-ssl = on, or block the port with a firewall";
         }
 
-        if (!keepsRights && reached.Length > 0)
+        if (!authorizes && reached.Length > 0)
         {
             yield return $"Any client that reaches this node at {string.Join(", ", reached)} may read, write and delete everything: `actorbroker security init` generates a secure configuration (broker.security.authorization)";
         }
-        else if (!keepsRights && !settings.Security.Access.SuperUsers.IsEmpty)
+        else if (!authorizes && !settings.Security.Access.SuperUsers.IsEmpty)
         {
             yield return "Every user may do everything, not only the administrators: set broker.security.authorization = on";
         }
 
-        if (settings.HttpPort >= 0 && !HostAddress.IsLocal(settings.HttpHost) && !(keepsRights && settings.HttpUsesTls))
+        if (settings.HttpPort >= 0 && !HostAddress.IsLocal(settings.HttpHost) && !(authorizes && settings.HttpUsesTls))
         {
-            yield return keepsRights
+            yield return authorizes
                 ? $"Passwords for the HTTP port at {settings.HttpHost} are sent unencrypted: set broker.http.tls = on"
                 : $"Any client that reaches the HTTP port at {settings.HttpHost} is served without authentication: set broker.http.host = 127.0.0.1, or broker.security.authorization = on";
         }
     }
 
-    /// <inheritdoc cref="Openings"/>
-    public void TellIfOpen(BrokerSettings settings)
+    /// <inheritdoc cref="SecurityWarnings"/>
+    public void WarnIfUnsecured(BrokerSettings settings)
     {
-        foreach (var line in Openings(settings, _system!.Settings.Config))
+        foreach (var line in SecurityWarnings(settings, _system!.Settings.Config))
         {
             _system.Log.Warning("{0}", line);
         }
@@ -171,7 +171,7 @@ internal sealed class NodeSecurity
     {
         if (_warnings.TryPass(out var held, subject: text))
         {
-            _system!.Log.Warning("{0}{1}", string.Concat(text.Select(letter => char.IsControl(letter) ? '?' : letter)), LogGate.More(held));
+            _system!.Log.Warning("{0}{1}", string.Concat(text.Select(character => char.IsControl(character) ? '?' : character)), LogRateLimiter.More(held));
         }
     }
 

@@ -36,7 +36,7 @@ internal static class Survivor
 /// <summary>Processes deliveries. Unacknowledged records are redelivered after a crash of this actor, this process or the broker, so processing must be idempotent. Here, it tracks the last offset of each key.</summary>
 internal sealed class LedgerActor : ReceiveActor
 {
-    private const int TellEvery = 100;
+    private const int PrintEvery = 100;
 
     public LedgerActor()
     {
@@ -53,7 +53,7 @@ internal sealed class LedgerActor : ReceiveActor
             else
             {
                 lastOfKey[record.Key] = record.Offset.Value;
-                if (++processed % TellEvery == 0)
+                if (++processed % PrintEvery == 0)
                 {
                     Console.WriteLine($"{processed} processed, {repeated} seen before; now at {record.TopicPartition} @ {record.Offset}");
                 }

@@ -10,8 +10,8 @@ internal static class Words
     public static string Nodes<T>(IReadOnlyCollection<T> nodes) => $"node{(nodes.Count == 1 ? "" : "s")} {string.Join(", ", nodes)}";
 
     /// <summary>Truncates a text and appends an ellipsis, without splitting a surrogate pair.</summary>
-    public static string Cut(string text, int lettersMax) =>
-        text.Length <= lettersMax ? text : $"{text.AsSpan(0, char.IsHighSurrogate(text[lettersMax - 1]) ? lettersMax - 1 : lettersMax)}…";
+    public static string Cut(string text, int lengthMax) =>
+        text.Length <= lengthMax ? text : $"{text.AsSpan(0, char.IsHighSurrogate(text[lengthMax - 1]) ? lengthMax - 1 : lengthMax)}…";
 
     /// <summary>Bytes, with one decimal: <c>1.5 MiB</c>.</summary>
     public static string Size(double bytes)

@@ -74,7 +74,7 @@ public sealed class ClientSettingsTests
     }
 
     [Fact]
-    public void A_login_from_code_is_checked_as_one_from_the_configuration()
+    public void Security_from_code_is_validated_like_security_from_configuration()
     {
         var setup = new ClientSetup { Security = new() { Mechanism = "SCRAM", User = "shop" } };
         using var system = ActorSystem.Create("app", BootstrapSetup.Create().WithConfig("""akka.loglevel = OFF, actorbroker.client.contact-points = ["a:9092"]""").And(setup));

@@ -7,7 +7,7 @@ public sealed class RefreshThrottleTests
     private readonly RefreshThrottle _throttle = new(new BackoffSettings(Ms(50), Ms(1000)));
 
     [Fact]
-    public void Pauses_double_up_to_the_longest_and_start_again_after_a_quiet_time()
+    public void Backoff_doubles_up_to_the_maximum_and_resets_after_an_idle_period()
     {
         var now = Ms(7);
         var waits = new List<int>();

@@ -34,13 +34,13 @@ public sealed class AcknowledgementTests(NodeFixture fixture) : IClassFixture<No
         var topic = $"acks-{name}-{acks}";
         await node.CreateTopicAsync(topic, Partitions);
         var sent = Records(topic);
-        var told = new AckLog();
+        var ackLog = new AckLog();
 
-        await client.ProduceAsync(node.Broker, sent, new ProduceOptions(Acks: acks), told);
+        await client.ProduceAsync(node.Broker, sent, new ProduceOptions(Acks: acks), ackLog);
 
         var received = await client.ConsumeAsync(node.Broker, [topic], Count);
         RoundTrip.IsComplete(sent, received);
-        if (client.ReportsPlaces && acks != "0") RoundTrip.HasAllAcknowledged(sent, told, received);
+        if (client.ReportsPlaces && acks != "0") RoundTrip.HasAllAcknowledged(sent, ackLog, received);
     }
 
     [SkippableTheory]

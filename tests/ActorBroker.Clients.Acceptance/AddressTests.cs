@@ -16,10 +16,10 @@ public sealed class AddressTests
     [InlineData("kafka-python")]
     [InlineData("kafkajs")]
     [InlineData("kafka-java")]
-    public async Task Clients_inside_and_outside_of_a_container_each_find_their_way(string name)
+    public async Task Clients_inside_and_outside_a_container_both_connect(string name)
     {
         var client = await ClientDrivers.RequireAsync(name);
-        await using var mappedPort = new AnswerLosingProxy(new HashSet<int>());
+        await using var mappedPort = new ResponseDroppingProxy(new HashSet<int>());
         await using var node = await NodeProcess.StartAsync(
             "broker.kafka.host=0.0.0.0", "broker.kafka.advertised-host=localhost",
             string.Create(CultureInfo.InvariantCulture, $"broker.kafka.advertised-port={mappedPort.Port}"),

@@ -34,7 +34,7 @@ public sealed class AdministrationTests(NodeFixture fixture) : IClassFixture<Nod
     [InlineData("kafkajs")]
     [InlineData("confluent-kafka")]
     [InlineData("kafka-java")]
-    public async Task A_topic_made_again_under_its_old_name_is_empty(string name)
+    public async Task A_recreated_topic_is_empty(string name)
     {
         var client = (ScriptDriver)await ClientDrivers.RequireAsync(name);
         var broker = (await fixture.NodeAsync()).Broker;
@@ -102,7 +102,7 @@ public sealed class AdministrationTests(NodeFixture fixture) : IClassFixture<Nod
 
     private static async Task<long> OffsetAsync(NodeProcess node, long timestamp)
     {
-        var answer = await KcatDriver.RunAsync("-b", node.Broker, "-Q", "-t", $"times:0:{timestamp}");
-        return long.Parse(answer[(answer.LastIndexOf(' ') + 1)..], System.Globalization.CultureInfo.InvariantCulture);
+        var response = await KcatDriver.RunAsync("-b", node.Broker, "-Q", "-t", $"times:0:{timestamp}");
+        return long.Parse(response[(response.LastIndexOf(' ') + 1)..], System.Globalization.CultureInfo.InvariantCulture);
     }
 }

@@ -7,7 +7,7 @@ namespace ActorBroker.Clients.Acceptance;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class BenchSuiteTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(2);
 
     [SkippableFact]
     public async Task Another_implementation_is_measured_with_what_it_has()
@@ -32,5 +32,5 @@ public sealed class BenchSuiteTests
     }
 
     private static Task<(int ExitCode, string Output)> RunAsync(params string[] arguments) =>
-        ChildProcess.RunAsync("dotnet", [Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll"), .. arguments], Patience);
+        ChildProcess.RunAsync("dotnet", [Path.Combine(AppContext.BaseDirectory, "ActorBroker.Cli.dll"), .. arguments], TimeLimit);
 }

@@ -12,7 +12,7 @@ public sealed class ClusterTests
     private const int Partitions = 6;
     private const int Count = 30_000;
     private const int RecordsPerSecond = 1_500;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     /// <summary>Records of idempotent producers are stored once and in order. For the other producers, every acknowledged record is stored.</summary>
     [Fact]
@@ -37,7 +37,7 @@ public sealed class ClusterTests
         for (var i = 0; i < cluster.Nodes.Count; i++)
         {
             var reached = Task.WhenAll(loads.Select(load => load.Acks.ReachesAsync((i + 1) * Count / 15)));
-            if (await Task.WhenAny(reached, producing).WaitAsync(Patience) == producing) await producing;
+            if (await Task.WhenAny(reached, producing).WaitAsync(TimeLimit) == producing) await producing;
             Assert.False(producing.IsCompleted, "all was produced before the nodes were restarted");
             if (i == cluster.Nodes.Count - 1) lastStop.SetResult();
             Assert.Equal(0, await cluster[i].StopAsync());
@@ -55,7 +55,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Groups_go_on_behind_their_offsets_when_each_node_has_left_in_turn()
+    public async Task Groups_resume_at_their_committed_offsets_after_each_node_has_left_in_turn()
     {
         var clients = await ClientDrivers.PresentAsync();
         // kafkajs commits to its former coordinator until it rejoins, and gives up before that. So partitions are reassigned only when their nodes leave.

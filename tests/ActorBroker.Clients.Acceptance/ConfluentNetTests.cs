@@ -11,10 +11,10 @@ namespace ActorBroker.Clients.Acceptance;
 public sealed class ConfluentNetTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const string Throttled = "follower.replication.throttled.replicas";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Topics_are_made_enlarged_described_emptied_and_deleted()
+    public async Task Topics_are_created_expanded_described_emptied_and_deleted()
     {
         var node = await NodeAsync();
         using var admin = Admin(node);
@@ -30,7 +30,7 @@ public sealed class ConfluentNetTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Equal(4, offsets.ResultInfos.Single().TopicPartitionOffsetError.Offset.Value);
 
         await admin.DeleteTopicsAsync(["net-topic"]);
-        Assert.DoesNotContain(admin.GetMetadata(Patience).Topics, topic => topic.Topic == "net-topic");
+        Assert.DoesNotContain(admin.GetMetadata(TimeLimit).Topics, topic => topic.Topic == "net-topic");
     }
 
     [Fact]

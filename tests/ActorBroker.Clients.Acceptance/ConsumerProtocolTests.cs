@@ -11,7 +11,7 @@ namespace ActorBroker.Clients.Acceptance;
 public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int Partitions = 6;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
     [Fact]
     public async Task Members_come_and_go_and_each_record_is_read_once()
@@ -69,7 +69,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
     }
 
     [Fact]
-    public async Task A_static_member_restarts_and_the_others_read_on()
+    public async Task A_static_member_restarts_and_the_others_keep_reading()
     {
         var node = await NodeAsync();
         await node.CreateTopicAsync("static-next", 4);
@@ -86,7 +86,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
     }
 
     [Fact]
-    public async Task Positions_are_committed_in_a_producers_transaction()
+    public async Task Offsets_are_committed_in_a_producers_transaction()
     {
         var node = await NodeAsync();
         await node.CreateTopicAsync("next-input", Partitions);
@@ -100,15 +100,15 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
             EnableAutoCommit = false,
         }).Build();
         consumer.Subscribe("next-input");
-        var read = consumer.Consume(Patience);
+        var read = consumer.Consume(TimeLimit);
         using var producer = new ProducerBuilder<Null, Null>(new ProducerConfig { BootstrapServers = node.Broker, TransactionalId = "next-tx" }).Build();
-        producer.InitTransactions(Patience);
+        producer.InitTransactions(TimeLimit);
 
         producer.BeginTransaction();
-        producer.SendOffsetsToTransaction([new TopicPartitionOffset(read.TopicPartition, 1)], consumer.ConsumerGroupMetadata, Patience);
-        producer.CommitTransaction(Patience);
+        producer.SendOffsetsToTransaction([new TopicPartitionOffset(read.TopicPartition, 1)], consumer.ConsumerGroupMetadata, TimeLimit);
+        producer.CommitTransaction(TimeLimit);
 
-        Assert.Equal(1, consumer.Committed([read.TopicPartition], Patience).Single().Offset.Value);
+        Assert.Equal(1, consumer.Committed([read.TopicPartition], TimeLimit).Single().Offset.Value);
         consumer.Close();
     }
 

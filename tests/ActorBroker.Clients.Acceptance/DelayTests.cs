@@ -20,7 +20,7 @@ public sealed class DelayTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [InlineData("kafka-java", true, false)]
     [InlineData("confluent-net", true, true)]
     [InlineData("native", true, false)]
-    public async Task A_client_is_told_no_offset_and_reads_each_record_once_without_its_delay(string name, bool isIdempotent, bool countsOn)
+    public async Task A_client_gets_no_offset_and_reads_each_record_once_without_its_delay(string name, bool isIdempotent, bool countsOn)
     {
         var client = await ClientDrivers.RequireAsync(name);
         var node = await fixture.NodeAsync();
@@ -30,13 +30,13 @@ public sealed class DelayTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         // All records of partition 0 are delayed, and the second half of the other partition.
         KafkaRecord[] sent = [.. Enumerable.Range(0, 2 * Count).Select(i => KafkaRecord.ToSend(topic, i / Count, null, Encoding.UTF8.GetBytes($"{i:00}"), -1,
             i is >= Count and < Count * 3 / 2 ? [] : [new("deliver-after", "50ms"u8.ToArray())]))];
-        var told = new AckLog();
-        await client.ProduceAsync(node.Broker, sent, new ProduceOptions(Codec: "gzip", IsIdempotent: isIdempotent), told);
+        var ackLog = new AckLog();
+        await client.ProduceAsync(node.Broker, sent, new ProduceOptions(Codec: "gzip", IsIdempotent: isIdempotent), ackLog);
         var received = await client.ConsumeAsync(node.Broker, [topic], sent.Length);
 
         Assert.Equal(sent.Select(record => record.Value), received.OrderBy(record => record.Partition).Select(record => record.Value));
         Assert.All(received, record => Assert.Empty(record.Headers));
-        var offsets = told.Places.Where(place => place.Key < Count).OrderBy(place => place.Key).Select(place => place.Value.Offset).ToArray();
+        var offsets = ackLog.Places.Where(place => place.Key < Count).OrderBy(place => place.Key).Select(place => place.Value.Offset).ToArray();
         Assert.Equal(client.ReportsPlaces ? Count : 0, offsets.Length);
         Assert.All(offsets, (offset, i) => Assert.True(offset == -1 || (countsOn && i > 0 && offset == offsets[i - 1] + 1), string.Join(' ', offsets)));
     }

@@ -14,7 +14,7 @@ namespace ActorBroker.Clients.Acceptance;
 public sealed class EmptyBatchTests
 {
     [SkippableFact]
-    public async Task Kafka_python_goes_on_reading_where_the_replicas_have_changed_and_where_there_was_no_record_yet()
+    public async Task Kafka_python_keeps_reading_across_replica_changes_and_in_an_empty_partition()
     {
         var client = (ScriptDriver)await ClientDrivers.RequireAsync("kafka-python");
         await using var cluster = await ThreeNodes.StartAsync();

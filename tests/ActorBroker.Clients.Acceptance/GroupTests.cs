@@ -14,7 +14,7 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
     [SkippableTheory]
     [MemberData(nameof(ClientDrivers.Names), MemberType = typeof(ClientDrivers))]
-    public async Task A_restarted_member_continues_exactly_behind_the_committed_offsets(string name)
+    public async Task A_restarted_member_resumes_exactly_at_the_committed_offsets(string name)
     {
         var client = await ClientDrivers.RequireAsync(name);
         var node = await fixture.NodeAsync();
@@ -76,7 +76,7 @@ public sealed class GroupTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [InlineData("kafka-python")]
     [InlineData("kafkajs")]
     [InlineData("confluent-kafka")]
-    public async Task A_group_reads_a_topic_that_was_made_again_from_its_beginning(string name)
+    public async Task A_group_reads_a_recreated_topic_from_its_beginning(string name)
     {
         var client = (ScriptDriver)await ClientDrivers.RequireAsync(name);
         var node = await fixture.NodeAsync();

@@ -11,7 +11,7 @@ namespace ActorBroker.Clients.Acceptance;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class HostileInputTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
     public static TheoryData<string, byte[]> Inputs
     {
@@ -36,20 +36,20 @@ public sealed class HostileInputTests(NodeFixture fixture) : IClassFixture<NodeF
 
     [Theory]
     [MemberData(nameof(Inputs))]
-    public async Task The_node_closes_or_answers_and_goes_on(string name, byte[] input)
+    public async Task The_node_closes_the_connection_or_responds_and_keeps_serving(string name, byte[] input)
     {
         Assert.NotEmpty(name);
         var node = await fixture.NodeAsync();
         using (var client = new TcpClient())
         {
             await client.ConnectAsync(IPAddress.Loopback, node.Port);
-            using var patience = new CancellationTokenSource(Patience);
+            using var timeout = new CancellationTokenSource(TimeLimit);
             var stream = client.GetStream();
             try
             {
-                await stream.WriteAsync(input, patience.Token);
+                await stream.WriteAsync(input, timeout.Token);
                 client.Client.Shutdown(SocketShutdown.Send);
-                await stream.CopyToAsync(Stream.Null, patience.Token); // to the end of the connection
+                await stream.CopyToAsync(Stream.Null, timeout.Token); // to the end of the connection
             }
             catch (Exception reason) when (reason is IOException or SocketException)
             {

@@ -11,7 +11,7 @@ public sealed class KilledNodeTests
     private const int Partitions = 4;
     private const int Count = 12_000;
     private const int RecordsPerSecond = 3_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     [SkippableTheory]
     [InlineData("confluent-kafka", "zstd")]
@@ -96,7 +96,7 @@ public sealed class KilledNodeTests
     private static async Task ReachAsync(int count, Task producing, AckLog acks)
     {
         var reached = acks.ReachesAsync(count);
-        if (await Task.WhenAny(reached, producing).WaitAsync(Patience) == producing) await producing;
+        if (await Task.WhenAny(reached, producing).WaitAsync(TimeLimit) == producing) await producing;
         await reached;
     }
 

@@ -10,7 +10,7 @@ namespace ActorBroker.Clients.Acceptance;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class MigrationTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(3);
     private static readonly TopicPartition Orders = new("orders", 0), Trimmed = new("orders", 1), Stock = new("stock", 0);
 
     private volatile int _committed;
@@ -26,7 +26,7 @@ public sealed class MigrationTests
         ];
         await using var source = await ThreeNodes.StartAsync(balanceDelay: "1h", settings);
         await using var target = await ThreeNodes.StartAsync(balanceDelay: "1h", settings);
-        using var admin = new BrokerAdmin(new AdminOptions(source.Brokers.Split(',')) { RequestTimeout = Patience });
+        using var admin = new BrokerAdmin(new AdminOptions(source.Brokers.Split(',')) { RequestTimeout = TimeLimit });
         await admin.CreateTopicAsync(new NewTopic(Orders.Topic, 2, 3));
         Dictionary<string, string> compacted = new() { ["cleanup.policy"] = "compact", ["segment.bytes"] = "2000" };
         await admin.CreateTopicAsync(new NewTopic(Stock.Topic, 1, 3, compacted));
@@ -34,7 +34,7 @@ public sealed class MigrationTests
         var load = Task.Factory.StartNew(() => Produce(source.Brokers), TaskCreationOptions.LongRunning);
         try
         {
-            await Eventually.TrueAsync(() => _committed > 10 || load.IsCompleted, Patience);
+            await Eventually.TrueAsync(() => _committed > 10 || load.IsCompleted, TimeLimit);
             var worker = target[int.Parse(Regex.Match(started, @"on node (\d)").Groups[1].Value) - 1];
             var topic = await Eventually.GetAsync(() => admin.FindTopicAsync(Orders.Topic), found => found?.Partitions[0].Leader.Value > 0);
             var leader = source[topic!.Partitions[0].Leader.Value - 1];
@@ -42,7 +42,7 @@ public sealed class MigrationTests
             {
                 await node.KillAsync();
                 var before = _committed;
-                await Eventually.TrueAsync(() => _committed > before + 5 || load.IsCompleted, Patience);
+                await Eventually.TrueAsync(() => _committed > before + 5 || load.IsCompleted, TimeLimit);
                 await admin.DeleteRecordsAsync(new(Trimmed.Topic, 1), new Log.Offset(_committed));
             }
 
@@ -55,7 +55,7 @@ public sealed class MigrationTests
             await load;
         }
 
-        await Eventually.TrueAsync(() => Read(source, new(Stock, Offset.Beginning)).Count < (_committed - 1) * 5, Patience);    // compacted
+        await Eventually.TrueAsync(() => Read(source, new(Stock, Offset.Beginning)).Count < (_committed - 1) * 5, TimeLimit);    // compacted
         await MigrateAsync(target.Brokers, "promote", "--verify", "-1", "--quiet-period", "1");
 
         var orders = Read(source, new(Orders, Offset.Beginning));
@@ -70,7 +70,7 @@ public sealed class MigrationTests
 
         // The same application, whose new producer id may well be its old one.
         await Task.Factory.StartNew(() => Produce(target.Brokers), TaskCreationOptions.LongRunning);
-        await Eventually.TrueAsync(() => Read(target, new(Orders, orders[^1].Offset + 1)).Count == 5, Patience);
+        await Eventually.TrueAsync(() => Read(target, new(Orders, orders[^1].Offset + 1)).Count == 5, TimeLimit);
 
         static IEnumerable<string> Latest(ThreeNodes cluster) =>
             Read(cluster, new(Stock, Offset.Beginning)).GroupBy(record => record.Message.Key).Select(key => Text(key.Last())).Order();
@@ -113,7 +113,7 @@ public sealed class MigrationTests
         // Beside the node, the tool finds one of Akka's dependencies only in ASP.NET Core.
         var runtime = Path.Combine(AppContext.BaseDirectory, "actorbroker-node.runtimeconfig.json");
         var (exitCode, output) = await ChildProcess.RunAsync(
-            "dotnet", ["exec", "--runtimeconfig", runtime, tool, "migrate", .. arguments, "-b", target, "--timeout", "120"], Patience);
+            "dotnet", ["exec", "--runtimeconfig", runtime, tool, "migrate", .. arguments, "-b", target, "--timeout", "120"], TimeLimit);
         Assert.True(exitCode == 0, output);
         return output;
     }
@@ -135,7 +135,7 @@ public sealed class MigrationTests
         }).Build();
         consumer.Assign(from);
         List<Rd.ConsumeResult<string, string>> records = [];
-        while ((consumer.Consume(Patience) ?? throw new TimeoutException($"no end of {from}")) is { IsPartitionEOF: false } record)
+        while ((consumer.Consume(TimeLimit) ?? throw new TimeoutException($"no end of {from}")) is { IsPartitionEOF: false } record)
         {
             records.Add(record);
         }
@@ -149,13 +149,13 @@ public sealed class MigrationTests
         var config =
             new ProducerConfig { BootstrapServers = brokers, TransactionalId = "shop", TransactionTimeoutMs = 300_000, LingerMs = 20 };
         using var producer = new ProducerBuilder<string, string>(config).SetLogHandler((_, _) => { }).Build();
-        producer.InitTransactions(Patience);
+        producer.InitTransactions(TimeLimit);
         do
         {
             Send("aborted");
-            producer.AbortTransaction(Patience);
+            producer.AbortTransaction(TimeLimit);
             Send($"{_committed}");
-            producer.CommitTransaction(Patience);
+            producer.CommitTransaction(TimeLimit);
             _committed++;
         }
         while (_isLoaded);

@@ -13,7 +13,7 @@ namespace ActorBroker.Clients.Acceptance;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class PrometheusTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     private static string Rules => Path.Combine(AppContext.BaseDirectory, "prometheus");
 
@@ -22,14 +22,14 @@ public sealed class PrometheusTests
     {
         await ClientPrograms.Prometheus.RequireAsync();
 
-        var config = await ChildProcess.RunAsync("promtool", ["check", "config", Path.Combine(Rules, "prometheus.yml")], Patience);
+        var config = await ChildProcess.RunAsync("promtool", ["check", "config", Path.Combine(Rules, "prometheus.yml")], TimeLimit);
         Assert.True(config.ExitCode == 0, config.Output);
-        var alerts = await ChildProcess.RunAsync("promtool", ["test", "rules", Path.Combine(Rules, "alerts.test.yml")], Patience);
+        var alerts = await ChildProcess.RunAsync("promtool", ["test", "rules", Path.Combine(Rules, "alerts.test.yml")], TimeLimit);
         Assert.True(alerts.ExitCode == 0, alerts.Output);
     }
 
     [SkippableFact]
-    public async Task A_node_tells_every_metric_that_an_alert_looks_at_and_every_query_of_the_dashboard_finds_something()
+    public async Task A_node_exports_every_metric_that_an_alert_uses_and_every_dashboard_query_has_results()
     {
         await ClientPrograms.Prometheus.RequireAsync();
         await using var node = await NodeProcess.StartAsync();
@@ -51,13 +51,13 @@ public sealed class PrometheusTests
         var wanted = conditions.SelectMany(line => Regex.Matches(line, @"\bactorbroker_\w+")).Select(name => name.Value).Distinct()
             .Where(name => !name.StartsWith("actorbroker_connector_", StringComparison.Ordinal)).ToArray();    // HostedWorkerTests has a connector
         Assert.NotEmpty(wanted);
-        await Eventually.GetAsync(async () => wanted.Except(await KnownAsync(http, port)).ToArray(), missing => missing.Length == 0, Patience);
+        await Eventually.GetAsync(async () => wanted.Except(await KnownAsync(http, port)).ToArray(), missing => missing.Length == 0, TimeLimit);
 
         var (queries, variables) = await DashboardAsync();
         Assert.True(queries.Length > 20);
         foreach (var query in queries)
         {
-            await Eventually.GetAsync(() => ResultsAsync(http, port, query), results => results.Length > 0, Patience, query);
+            await Eventually.GetAsync(() => ResultsAsync(http, port, query), results => results.Length > 0, TimeLimit, query);
         }
 
         foreach (var (series, label) in variables)
@@ -83,8 +83,8 @@ public sealed class PrometheusTests
     /// <exception cref="HttpRequestException">The query is invalid.</exception>
     private static async Task<JsonElement[]> ResultsAsync(HttpClient http, int port, string query)
     {
-        var answer = await http.GetFromJsonAsync<JsonElement>(new Uri($"http://127.0.0.1:{port}/api/v1/query?query={Uri.EscapeDataString(query)}"));
-        return [.. answer.GetProperty("data").GetProperty("result").EnumerateArray()];
+        var response = await http.GetFromJsonAsync<JsonElement>(new Uri($"http://127.0.0.1:{port}/api/v1/query?query={Uri.EscapeDataString(query)}"));
+        return [.. response.GetProperty("data").GetProperty("result").EnumerateArray()];
     }
 
     private static async Task ProduceAndCommitAsync(string broker)
@@ -100,8 +100,8 @@ public sealed class PrometheusTests
     {
         try
         {
-            var answer = await http.GetFromJsonAsync<JsonElement>(new Uri($"http://127.0.0.1:{port}/api/v1/label/__name__/values"));
-            return answer.GetProperty("data").EnumerateArray().Select(name => name.GetString()!).ToArray();
+            var response = await http.GetFromJsonAsync<JsonElement>(new Uri($"http://127.0.0.1:{port}/api/v1/label/__name__/values"));
+            return response.GetProperty("data").EnumerateArray().Select(name => name.GetString()!).ToArray();
         }
         catch (HttpRequestException)
         {

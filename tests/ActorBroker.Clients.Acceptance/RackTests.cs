@@ -13,7 +13,7 @@ namespace ActorBroker.Clients.Acceptance;
 public sealed class RackTests
 {
     private const int Count = 15_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
     /// <summary>The broker that librdkafka reads the partition from.</summary>
     private int _source = -1;
@@ -33,7 +33,7 @@ public sealed class RackTests
         var next = 0;
         for (var isKilled = false; next < Count;)
         {
-            var record = consumer.Consume(Patience);
+            var record = consumer.Consume(TimeLimit);
             Assert.NotNull(record);
             Assert.Equal($"{next}", Encoding.UTF8.GetString(record.Message.Value));
             next++;
@@ -74,6 +74,6 @@ public sealed class RackTests
     {
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = cluster.Brokers }).Build();
         // The node may not have the topic in its metadata yet.
-        return await Eventually.GetAsync(() => admin.GetMetadata(topic, Patience).Topics.Single().Partitions.SingleOrDefault()?.Leader ?? -1, leader => leader > 0);
+        return await Eventually.GetAsync(() => admin.GetMetadata(topic, TimeLimit).Topics.Single().Partitions.SingleOrDefault()?.Leader ?? -1, leader => leader > 0);
     }
 }

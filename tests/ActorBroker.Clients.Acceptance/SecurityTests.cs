@@ -12,9 +12,9 @@ namespace ActorBroker.Clients.Acceptance;
 
 /// <summary>Unmodified clients against a secured node: with TLS, each with a different mechanism, and with a correct and a wrong password.</summary>
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class SecurityTests(ClosedNode closed) : IClassFixture<ClosedNode>
+public sealed class SecurityTests(SecuredNode closed) : IClassFixture<SecuredNode>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     [SkippableTheory]
     [InlineData("kafka-python", "PLAIN")]
@@ -22,18 +22,18 @@ public sealed class SecurityTests(ClosedNode closed) : IClassFixture<ClosedNode>
     [InlineData("kafkajs", "SCRAM-SHA-512")]
     [InlineData("confluent-kafka", "PLAIN")]
     [InlineData("kafka-java", "SCRAM-SHA-512")]
-    public async Task Who_logs_in_does_what_it_may(string name, string mechanism)
+    public async Task An_authenticated_client_can_do_what_its_ACLs_allow(string name, string mechanism)
     {
         var client = (ScriptDriver)await ClientDrivers.RequireAsync(name);
         var topic = $"app-{name}-{mechanism}";
 
-        await client.AdministerAsync(closed.Node.Broker, "action=create", $"topic={topic}", "partitions=1", Login(ClosedNode.Password));
+        await client.AdministerAsync(closed.Node.Broker, "action=create", $"topic={topic}", "partitions=1", Authentication(SecuredNode.Password));
 
-        var topics = await client.AdministerAsync(closed.Node.Broker, "action=list", Login(ClosedNode.Password));
+        var topics = await client.AdministerAsync(closed.Node.Broker, "action=list", Authentication(SecuredNode.Password));
         Assert.Contains($"topic {topic}", topics);
         Assert.All(topics, line => Assert.StartsWith("topic app-", line, StringComparison.Ordinal));
 
-        string Login(string password) => $"login={mechanism},{ClosedNode.User},{password},{closed.Authority}";
+        string Authentication(string password) => $"login={mechanism},{SecuredNode.User},{password},{closed.Authority}";
     }
 
     [SkippableTheory]
@@ -41,15 +41,15 @@ public sealed class SecurityTests(ClosedNode closed) : IClassFixture<ClosedNode>
     [InlineData("confluent-net")]
     [InlineData("kafkajs")]
     [InlineData("@platformatic/kafka")]
-    public async Task Each_mechanism_lets_in_who_has_the_right_secret_and_nobody_else(string client)
+    public async Task Each_mechanism_accepts_only_the_correct_credentials(string client)
     {
-        var attempts = new LoginAttempts(closed, await CreateTopicAsync());
-        (Login Login, string Outcome)[] all =
+        var attempts = new AuthenticationAttempts(closed, await CreateTopicAsync());
+        (Authentication Login, string Outcome)[] all =
         [
             .. new[] { "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512" }.SelectMany(mechanism => new[]
             {
-                (new Login(closed.Node.Broker, mechanism, ClosedNode.Password), "^ok$"),
-                (new Login(closed.Node.Broker, mechanism, "guess"), "wrong user or password"),
+                (new Authentication(closed.Node.Broker, mechanism, SecuredNode.Password), "^ok$"),
+                (new Authentication(closed.Node.Broker, mechanism, "guess"), "wrong user or password"),
             }),
             (new(closed.Node.Broker, "OAUTHBEARER", closed.Token()), "^ok$"),
             (new(closed.Node.Broker, "OAUTHBEARER", closed.Token(audience: "others")), "authentication failed: "),
@@ -66,7 +66,7 @@ public sealed class SecurityTests(ClosedNode closed) : IClassFixture<ClosedNode>
     }
 
     [SkippableFact]
-    public async Task Clients_refuse_a_node_whose_certificate_has_ended_until_it_is_renewed()
+    public async Task Clients_refuse_an_expired_node_certificate_until_it_is_renewed()
     {
         string[] clients = ["kcat", "confluent-net", "kafkajs", "@platformatic/kafka"];
         var file = closed.Certificate("node", hours: -1, "127.0.0.1");
@@ -76,75 +76,75 @@ public sealed class SecurityTests(ClosedNode closed) : IClassFixture<ClosedNode>
         });
         using var admin = new BrokerAdmin(node.Bootstrap);
         await admin.CreateTopicAsync(new NewTopic("t", 1));
-        var (attempts, login) = (new LoginAttempts(closed, "t"), new Login($"127.0.0.1:{node.Advertised[1].Port}", "SSL", closed.Certificate("app", hours: 1)));
+        var (attempts, authentication) = (new AuthenticationAttempts(closed, "t"), new Authentication($"127.0.0.1:{node.Advertised[1].Port}", "SSL", closed.Certificate("app", hours: 1)));
 
         Assert.All(await AttemptAsync(), outcome => Assert.Matches("certificate has expired|certificate verify failed", outcome[0]));
         File.Move(closed.Certificate("node", hours: 1, "127.0.0.1"), file, overwrite: true);
-        await Eventually.TrueAsync(async () => await attempts.RunAsync("confluent-net", login) is [LoginAttempts.Ok]);
-        Assert.All(await AttemptAsync(), outcome => Assert.Equal([LoginAttempts.Ok], outcome));
+        await Eventually.TrueAsync(async () => await attempts.RunAsync("confluent-net", authentication) is [AuthenticationAttempts.Ok]);
+        Assert.All(await AttemptAsync(), outcome => Assert.Equal([AuthenticationAttempts.Ok], outcome));
 
-        Task<string[][]> AttemptAsync() => Task.WhenAll(clients.Select(client => attempts.RunAsync(client, login)));
+        Task<string[][]> AttemptAsync() => Task.WhenAll(clients.Select(client => attempts.RunAsync(client, authentication)));
     }
 
     [Fact]
-    public async Task Rights_that_are_taken_back_stop_a_producer_and_a_consumer_at_work()
+    public async Task Revoked_permissions_stop_a_running_producer_and_consumer()
     {
         var topic = await CreateTopicAsync();
-        var settings = new LoginAttempts(closed, topic).SettingsOf(new Login(closed.Node.Broker, "PLAIN", ClosedNode.Password));
+        var settings = new AuthenticationAttempts(closed, topic).SettingsOf(new Authentication(closed.Node.Broker, "PLAIN", SecuredNode.Password));
         using var admin = closed.Administrator();
         using var producer = new ProducerBuilder<Null, string>(settings).Build();
         using var consumer = new ConsumerBuilder<Null, string>(settings.Append(new("group.id", "app")).Append(new("enable.auto.commit", "false"))).Build();
         consumer.Assign(new Confluent.Kafka.TopicPartitionOffset(topic, 0, 0));
         await producer.ProduceAsync(topic, new() { Value = "before" });
-        Assert.Equal("before", consumer.Consume(Patience).Message.Value);
+        Assert.Equal("before", consumer.Consume(TimeLimit).Message.Value);
 
-        await admin.AddAccessAsync([.. new[] { AccessOperation.Read, AccessOperation.Write }.Select(what => new AccessRule(ResourceKind.Topic, topic, false, $"User:{ClosedNode.User}", "*", what, false))]);
+        await admin.AddAccessAsync([.. new[] { AccessOperation.Read, AccessOperation.Write }.Select(what => new AccessRule(ResourceKind.Topic, topic, false, $"User:{SecuredNode.User}", "*", what, false))]);
 
         Assert.Equal(ErrorCode.TopicAuthorizationFailed, (await Assert.ThrowsAnyAsync<KafkaException>(() => producer.ProduceAsync(topic, new() { Value = "after" }))).Error.Code);
-        Assert.Equal(ErrorCode.TopicAuthorizationFailed, Assert.ThrowsAny<KafkaException>(() => consumer.Consume(Patience)).Error.Code);
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, Assert.ThrowsAny<KafkaException>(() => consumer.Consume(TimeLimit)).Error.Code);
     }
 
     [Fact]
-    public async Task The_command_line_tool_comes_in_with_a_token_and_with_a_certificate()
+    public async Task The_command_line_tool_authenticates_with_a_token_and_with_a_certificate()
     {
         var topic = await CreateTopicAsync();
-        var attempts = new LoginAttempts(closed, topic);
+        var attempts = new AuthenticationAttempts(closed, topic);
         string[] files =
         [
-            attempts.FileOf(new Login(closed.Node.Broker, "OAUTHBEARER", ""), $"sasl.oauthbearer.token.endpoint.url=file://{closed.Write(closed.Token() + "\n")}"),
-            attempts.FileOf(new Login(closed.MutualBroker, "SSL", closed.Certificate("app@services", hours: 1))),
+            attempts.FileOf(new Authentication(closed.Node.Broker, "OAUTHBEARER", ""), $"sasl.oauthbearer.token.endpoint.url=file://{closed.Write(closed.Token() + "\n")}"),
+            attempts.FileOf(new Authentication(closed.MutualBroker, "SSL", closed.Certificate("app@services", hours: 1))),
         ];
 
-        await Task.WhenAll(files.Select(file => ClosedNode.RunAsync("topics", "describe", topic, "-F", file)));
+        await Task.WhenAll(files.Select(file => SecuredNode.RunAsync("topics", "describe", topic, "-F", file)));
     }
 
     [SkippableFact]
-    public async Task Kcat_is_told_what_is_wrong()
+    public async Task Kcat_gets_a_descriptive_error()
     {
         await ClientDrivers.RequireAsync("kcat");
-        string[] login = ["-b", closed.Node.Broker, "-X", "security.protocol=SASL_SSL", "-X", $"ssl.ca.location={closed.Authority}", "-X", "sasl.mechanism=SCRAM-SHA-256", "-X", $"sasl.username={ClosedNode.User}"];
+        string[] authentication = ["-b", closed.Node.Broker, "-X", "security.protocol=SASL_SSL", "-X", $"ssl.ca.location={closed.Authority}", "-X", "sasl.mechanism=SCRAM-SHA-256", "-X", $"sasl.username={SecuredNode.User}"];
 
-        Assert.Contains("1 brokers", await RunAsync([.. login, "-X", $"sasl.password={ClosedNode.Password}", "-L"]), StringComparison.Ordinal);
-        Assert.Contains("wrong user or password", await RunAsync([.. login, "-X", "sasl.password=guess", "-L"]), StringComparison.Ordinal);
-        Assert.Contains("Topic authorization failed", await RunAsync([.. login, "-X", $"sasl.password={ClosedNode.Password}", "-L", "-t", "secret"]), StringComparison.Ordinal);
+        Assert.Contains("1 brokers", await RunAsync([.. authentication, "-X", $"sasl.password={SecuredNode.Password}", "-L"]), StringComparison.Ordinal);
+        Assert.Contains("wrong user or password", await RunAsync([.. authentication, "-X", "sasl.password=guess", "-L"]), StringComparison.Ordinal);
+        Assert.Contains("Topic authorization failed", await RunAsync([.. authentication, "-X", $"sasl.password={SecuredNode.Password}", "-L", "-t", "secret"]), StringComparison.Ordinal);
 
-        static async Task<string> RunAsync(string[] arguments) => (await ChildProcess.RunAsync("kcat", arguments, Patience)).Output;
+        static async Task<string> RunAsync(string[] arguments) => (await ChildProcess.RunAsync("kcat", arguments, TimeLimit)).Output;
     }
 
     /// <summary>Metrics require permission to describe the cluster, and are not served to pages of other sites.</summary>
     [Fact]
-    public async Task Metrics_are_for_whom_may_see_them()
+    public async Task Metrics_require_authorization()
     {
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{closed.Node.HttpPort}") };
 
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync("/health/ready")).StatusCode);
         Assert.Equal("""{"status":"ok"}""", await http.GetStringAsync("/health"));
         Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync("/metrics")).StatusCode);
-        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{ClosedNode.User}:{ClosedNode.Password}")));
+        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{SecuredNode.User}:{SecuredNode.Password}")));
         Assert.Equal(HttpStatusCode.Forbidden, (await http.GetAsync("/metrics")).StatusCode);
         using (var admin = closed.Administrator())
         {
-            await admin.AddAccessAsync([new(ResourceKind.Cluster, AccessRule.ClusterName, false, $"User:{ClosedNode.User}", "127.0.0.1", AccessOperation.Describe, true)]);
+            await admin.AddAccessAsync([new(ResourceKind.Cluster, AccessRule.ClusterName, false, $"User:{SecuredNode.User}", "127.0.0.1", AccessOperation.Describe, true)]);
         }
 
         Assert.Contains("actorbroker_", await http.GetStringAsync("/metrics"), StringComparison.Ordinal);

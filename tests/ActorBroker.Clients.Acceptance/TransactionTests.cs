@@ -12,7 +12,7 @@ namespace ActorBroker.Clients.Acceptance;
 public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private const int Partitions = 3;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     /// <summary>After a broker restart, librdkafka may send no TxnOffsetCommit although AddOffsetsToTxn has succeeded, and wait without any
     /// request under way (confluentinc/librdkafka#5511). The pipeline then replaces that instance, as it does after an error.</summary>
@@ -52,21 +52,21 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         KafkaRecord[] input = [.. Enumerable.Range(0, Count).Select(i => KafkaRecord.ToSend("input", i % Partitions, null, Encoding.UTF8.GetBytes($"{i}")))];
         await ClientDrivers.ConfluentNet.ProduceAsync(node.Broker, input, new ProduceOptions(IsIdempotent: true), new AckLog());
 
-        var (written, lives) = (0, 0);
+        var (written, instances) = (0, 0);
         var working = Task.Run(() =>
         {
-            for (var random = new Random(1); written < Count; lives++) written += Work(node.Broker, Count - written, giveUpAfter: random.Next(200, 900));
+            for (var random = new Random(1); written < Count; instances++) written += Work(node.Broker, Count - written, giveUpAfter: random.Next(200, 900));
         });
         for (var kill = 0; kill < 3 && !working.IsCompleted; kill++)
         {
             var seen = written;
-            await Tests.Support.Eventually.TrueAsync(() => written > seen || working.IsCompleted, Patience);
+            await Tests.Support.Eventually.TrueAsync(() => written > seen || working.IsCompleted, TimeLimit);
             await node.KillAsync();
             await node.StartAgainAsync();
         }
 
-        await working.WaitAsync(Patience * 2);
-        Assert.True(lives > 2);
+        await working.WaitAsync(TimeLimit * 2);
+        Assert.True(instances > 2);
         var output = await ClientDrivers.ConfluentNet.ConsumeAsync(node.Broker, ["output"]);
         Assert.Equal(Enumerable.Range(0, Count), output.Select(record => int.Parse(Encoding.UTF8.GetString(record.Value!), CultureInfo.InvariantCulture)).Order());
     }
@@ -90,22 +90,22 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         var producer = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = broker, TransactionalId = "pipeline", ReconnectBackoffMaxMs = 500 }).Build();
         try
         {
-            producer.InitTransactions(Patience);
+            producer.InitTransactions(TimeLimit);
             consumer.Subscribe("input");
             while (committed < left)
             {
                 read.Clear();
-                while (read.Count < 50 && committed + read.Count < left && consumer.Consume(Patience) is { } next) read.Add(next);
+                while (read.Count < 50 && committed + read.Count < left && consumer.Consume(TimeLimit) is { } next) read.Add(next);
                 producer.BeginTransaction();
                 foreach (var record in read) producer.Produce(new TopicPartition("output", record.Partition), new Message<Null, string> { Value = record.Message.Value });
-                producer.Flush(Patience);
+                producer.Flush(TimeLimit);
                 if (committed + read.Count > giveUpAfter) break;
                 var positions = read.GroupBy(record => record.TopicPartition).Select(partition => new TopicPartitionOffset(partition.Key, partition.Max(record => record.Offset.Value) + 1));
                 var group = consumer.ConsumerGroupMetadata;
-                sending = Task.Factory.StartNew(() => producer.SendOffsetsToTransaction(positions, group, Patience), TaskCreationOptions.LongRunning);
+                sending = Task.Factory.StartNew(() => producer.SendOffsetsToTransaction(positions, group, TimeLimit), TaskCreationOptions.LongRunning);
                 if (Task.WaitAny([sending], HungAfter) < 0) break;
                 sending.GetAwaiter().GetResult();
-                producer.CommitTransaction(Patience);
+                producer.CommitTransaction(TimeLimit);
                 committed += read.Count;
             }
         }

@@ -15,7 +15,7 @@ public sealed class WrongBatchTests(NodeFixture fixture) : IClassFixture<NodeFix
     private const int LengthAt = 8, CrcAt = 17, CrcFrom = 21, FirstTimeAt = 27, LargestTimeAt = 35, RecordsAt = 61;
 
     [SkippableFact]
-    public async Task Times_and_payloads_that_are_wrong_harm_neither_the_topic_nor_who_asks_for_offsets_by_time()
+    public async Task Wrong_timestamps_and_payloads_harm_neither_the_topic_nor_offset_lookups_by_time()
     {
         await ClientDrivers.RequireAsync("kcat");
         var node = await fixture.NodeAsync();

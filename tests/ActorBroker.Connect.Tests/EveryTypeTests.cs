@@ -66,7 +66,7 @@ public sealed class EveryTypeTests(PostgresServer postgres, SinkServers servers)
             """);
         var (search, bucket, port) = (await servers.SearchAsync(), await servers.CreateBucketAsync("things"), FreePorts.Take());
         await using var hook = await WebServer.StartAsync(_ => new(200));
-        await using var bed = new ConnectBed($"127.0.0.1:{port}");
+        await using var bed = new ConnectHarness($"127.0.0.1:{port}");
         var node = StartNode();
         try
         {
@@ -90,7 +90,7 @@ public sealed class EveryTypeTests(PostgresServer postgres, SinkServers servers)
             for (var round = 5; round <= 6; round++)
             {
                 await ChangeAsync(round);
-                await Eventually.GetAsync(() => DifferencesAsync(bed.Folder, hook), found => found == "", 2 * ConnectBed.Patience);
+                await Eventually.GetAsync(() => DifferencesAsync(bed.Folder, hook), found => found == "", 2 * ConnectHarness.TimeLimit);
             }
 
             await Assert.AllAsync(Formats[1..], format => CompareTypesAsync(format, bed.Folder));

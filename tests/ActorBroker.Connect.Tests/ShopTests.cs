@@ -29,11 +29,11 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
     private static readonly int Kills = int.Parse(Environment.GetEnvironmentVariable("ACTORBROKER_CONNECT_KILLS") ?? "3", CultureInfo.InvariantCulture);
 
     [SkippableFact]
-    public async Task The_search_table_and_the_lake_equal_the_database_and_no_row_ever_went_back()
+    public async Task Search_table_and_lake_equal_the_database_and_no_row_ever_reverts()
     {
         var database = await server.CreateAsync(Schema);
         var port = FreePorts.Take();
-        await using var bed = new ConnectBed($"127.0.0.1:{port}");
+        await using var bed = new ConnectHarness($"127.0.0.1:{port}");
         string[][] programs =
         [
             ["connect", "--bootstrap", $"127.0.0.1:{port}", "--set", $"actorbroker.connect.folders=[\"{bed.Folder}\"]"],
@@ -82,7 +82,7 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
         }
     }
 
-    private static async Task CompareAsync(TestDatabase database, ConnectBed bed, ConnectorDescription lake)
+    private static async Task CompareAsync(TestDatabase database, ConnectHarness bed, ConnectorDescription lake)
     {
         var select = $"SELECT {string.Join(", ", Columns)} FROM";
         await database.BecomesAsync("0", "SELECT id FROM search WHERE _search @@ 'figs'");
@@ -95,7 +95,7 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
         await bed.StatusAsync(lake, status => status is { Lag.Amount: 0 } && status.Time > equal);
         var records = await bed.ReadAsync("shop.public.orders", 1);
         Assert.Distinct(records.Select(record => record.Value).OfType<string>());
-        await Eventually.GetAsync(async () => (await Batches.ParquetAsync($"{bed.Folder}/lake")).Count, count => count == records.Count, ConnectBed.Patience);
+        await Eventually.GetAsync(async () => (await Batches.ParquetAsync($"{bed.Folder}/lake")).Count, count => count == records.Count, ConnectHarness.TimeLimit);
         SortedDictionary<long, Dictionary<string, object>> rows = [];
         foreach (var row in await Batches.ParquetAsync($"{bed.Folder}/lake"))
         {
@@ -124,7 +124,7 @@ public sealed class ShopTests(PostgresServer server) : IClassFixture<PostgresSer
                 INSERT INTO orders (id, title, body) VALUES ({Id()}, 'plums', repeat('{Id()} ', 1000)) ON CONFLICT (id) DO UPDATE SET version = DEFAULT, body = excluded.body;
                 {(random.Next(5) == 0 ? "ROLLBACK" : "COMMIT")}
                 """;
-            await Eventually.TrueAsync(() => TryAsync(database, transaction), ConnectBed.Patience);
+            await Eventually.TrueAsync(() => TryAsync(database, transaction), ConnectHarness.TimeLimit);
         }
 
         int Id() => (2 * random.Next(1, 1200)) + half;

@@ -5,7 +5,7 @@ namespace ActorBroker.Fuzz;
 /// <summary>The fuzzer detects planted bugs.</summary>
 public sealed class FuzzRunTests
 {
-    private static readonly byte[] Right = [.. Enumerable.Range(0, 40).Select(number => (byte)number)];
+    private static readonly byte[] ValidInput = [.. Enumerable.Range(0, 40).Select(number => (byte)number)];
 
     [Fact]
     public void An_exception_is_found_once_with_the_smallest_input()
@@ -31,7 +31,7 @@ public sealed class FuzzRunTests
     }
 
     [Fact]
-    public void What_stays_is_growth()
+    public void Retained_memory_counts_as_growth()
     {
         var kept = new List<byte[]>();
         using var target = new Fake(_ => kept.Add(new byte[11_000]));
@@ -44,7 +44,7 @@ public sealed class FuzzRunTests
     }
 
     [Fact]
-    public void Right_bytes_that_fail_end_the_run()
+    public void Failing_seed_input_aborts_the_run()
     {
         using var target = new Fake(_ => throw new InvalidOperationException("planted"));
 
@@ -55,7 +55,7 @@ public sealed class FuzzRunTests
     {
         public override string Name => "fake";
 
-        public override IReadOnlyList<FuzzSeed> Seeds { get; } = [new FuzzSeed("right", Right)];
+        public override IReadOnlyList<FuzzSeed> Seeds { get; } = [new FuzzSeed("right", ValidInput)];
 
         public override void Try(FuzzSeed seed, byte[] input) => take(input);
     }

@@ -16,13 +16,13 @@ public sealed class FuzzTests(ITestOutputHelper output)
     private static readonly Lazy<IReadOnlyDictionary<string, long>> Shares =
         new(() => AllTargets.Shares(Inputs).ToDictionary(share => share.Name, share => share.Count));
 
-    public static TheoryData<string> Targets => [.. AllTargets.Makers.Keys];
+    public static TheoryData<string> Targets => [.. AllTargets.Factories.Keys];
 
     [Theory]
     [MemberData(nameof(Targets))]
-    public void Mutated_bytes_crash_nothing_hang_nothing_and_leave_nothing_behind(string name)
+    public void Mutated_input_causes_no_crash_hang_or_leak(string name)
     {
-        using var target = AllTargets.Makers[name]();
+        using var target = AllTargets.Factories[name]();
         Assert.Equal(name, target.Name);
         var run = new FuzzRun(target, Seed);
 
@@ -34,9 +34,9 @@ public sealed class FuzzTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void An_input_can_be_made_again_by_its_number()
+    public void Input_is_reproducible_by_its_number()
     {
-        using var target = AllTargets.Makers["requests"]();
+        using var target = AllTargets.Factories["requests"]();
 
         var (seed, bytes) = new FuzzRun(target, 7).Make(1234);
         var (seedAgain, bytesAgain) = new FuzzRun(target, 7).Make(1234);

@@ -17,9 +17,9 @@ internal static class Program
     {
         var words = args.Chunk(2).Where(pair => pair.Length == 2).ToDictionary(pair => pair[0], pair => pair[1]);
         if (args.Length % 2 != 0 || words.Keys.Any(word => word is not ("--inputs" or "--seed" or "--target" or "--from"))
-            || (words.TryGetValue("--target", out var only) && !AllTargets.Makers.ContainsKey(only)))
+            || (words.TryGetValue("--target", out var only) && !AllTargets.Factories.ContainsKey(only)))
         {
-            Console.Error.WriteLine($"{Usage}\ntargets: {string.Join(", ", AllTargets.Makers.Keys)}");
+            Console.Error.WriteLine($"{Usage}\ntargets: {string.Join(", ", AllTargets.Factories.Keys)}");
             return ExitUsage;
         }
 
@@ -35,7 +35,7 @@ internal static class Program
 
     private static int Run(string name, int seed, long from, long count)
     {
-        using var target = AllTargets.Makers[name]();
+        using var target = AllTargets.Factories[name]();
         var run = new FuzzRun(target, seed);
         var began = Stopwatch.GetTimestamp();
         var findings = run.Run(from, count, hung =>

@@ -14,22 +14,22 @@ namespace ActorBroker.Hosting.Tests;
 public sealed class HostedBrokerTests
 {
     private const string Topic = "orders";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task A_service_made_before_the_node_is_up_writes_and_reads_at_it()
+    public async Task Service_created_before_the_node_is_ready_produces_and_consumes()
     {
         using var host = Application(
             akka => akka.WithActorBroker().WithActorBrokerClient(),
-            services => services.AddSingleton<Clerk>().AddHostedService(provider => provider.GetRequiredService<Clerk>()));
+            services => services.AddSingleton<RoundTripService>().AddHostedService(provider => provider.GetRequiredService<RoundTripService>()));
         await host.StartAsync();
 
-        Assert.Equal("three apples", await host.Services.GetRequiredService<Clerk>().Read.WaitAsync(Patience));
+        Assert.Equal("three apples", await host.Services.GetRequiredService<RoundTripService>().Read.WaitAsync(TimeLimit));
         await host.StopAsync();
     }
 
     [Fact]
-    public async Task Checks_tell_how_node_and_client_are()
+    public async Task Health_checks_report_the_state_of_node_and_client()
     {
         using var host = Application(akka => akka.WithActorBroker().WithActorBrokerClient());
         var checks = host.Services.GetRequiredService<HealthCheckService>();
@@ -49,7 +49,7 @@ public sealed class HostedBrokerTests
     }
 
     [Fact]
-    public async Task What_injected_producers_have_taken_is_written_before_the_node_stops()
+    public async Task Injected_producers_are_flushed_before_the_node_stops()
     {
         using var host = Application(
             akka => akka.WithActorBroker().WithActorBrokerClient(),
@@ -110,20 +110,20 @@ public sealed class HostedBrokerTests
     }
 
     [Fact]
-    public async Task A_node_that_its_cluster_has_gone_on_without_is_started_again()
+    public async Task Downed_node_is_restarted()
     {
         using var host = Application(akka => akka.WithActorBroker().WithActorBrokerClient());
         await host.StartAsync();
         var node = await NodeOf(host);
 
-        await CoordinatedShutdown.Get(node.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance).WaitAsync(Patience);
+        await CoordinatedShutdown.Get(node.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance).WaitAsync(TimeLimit);
         await host.Services.GetRequiredService<BrokerClient>().Admin.CreateTopicAsync(new NewTopic(Topic, 1));
 
         Assert.NotSame(node, await NodeOf(host));
         await host.StopAsync();
     }
 
-    private static Task<BrokerNode> NodeOf(IHost host) => host.Services.GetRequiredService<ActorSystem>().GetBrokerNodeAsync().WaitAsync(Patience);
+    private static Task<BrokerNode> NodeOf(IHost host) => host.Services.GetRequiredService<ActorSystem>().GetBrokerNodeAsync().WaitAsync(TimeLimit);
 
     private static IHost Application(Action<AkkaConfigurationBuilder> configure, Action<IServiceCollection>? add = null)
     {
@@ -134,7 +134,7 @@ public sealed class HostedBrokerTests
     }
 
     /// <summary>Writes one record and reads it. It is made, and started, before the application's actor system.</summary>
-    private sealed class Clerk(Producer<string, string> producer, BrokerClient client) : BackgroundService
+    private sealed class RoundTripService(Producer<string, string> producer, BrokerClient client) : BackgroundService
     {
         private readonly TaskCompletionSource<string> _read = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

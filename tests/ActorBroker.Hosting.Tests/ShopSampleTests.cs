@@ -9,10 +9,10 @@ namespace ActorBroker.Hosting.Tests;
 public sealed class ShopSampleTests
 {
     private const string Listening = "Now listening on: ";
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(1);
 
     [Fact]
-    public async Task It_takes_orders_and_ends_without_complaints_when_it_is_told_to()
+    public async Task Sample_takes_orders_and_stops_cleanly_on_SIGTERM()
     {
         var folder = Directory.CreateTempSubdirectory("actorbroker-shop-").FullName;
         var start = new ProcessStartInfo("dotnet", [Path.Combine(AppContext.BaseDirectory, "ActorBroker.Samples.Shop.dll"), "--urls", "http://127.0.0.1:0"])
@@ -23,21 +23,21 @@ public sealed class ShopSampleTests
         using var shop = Process.Start(start)!;
         try
         {
-            using var patience = new CancellationTokenSource(Patience);
-            var said = new StringBuilder();
-            var address = await SaidAsync(shop, said, Listening, patience.Token);
+            using var timeout = new CancellationTokenSource(TimeLimit);
+            var output = new StringBuilder();
+            var address = await ReadUntilAsync(shop, output, Listening, timeout.Token);
             using var http = new HttpClient { BaseAddress = new Uri(address.Split(Listening)[1]) };
-            Assert.Equal("Healthy", await http.GetStringAsync(new Uri("health", UriKind.Relative), patience.Token));
+            Assert.Equal("Healthy", await http.GetStringAsync(new Uri("health", UriKind.Relative), timeout.Token));
             using var order = new StringContent("three apples");
-            using var answer = await http.PostAsync(new Uri("orders/alice", UriKind.Relative), order, patience.Token);
-            Assert.Equal("orders-0 @ 0\n", await answer.Content.ReadAsStringAsync(patience.Token));
-            await SaidAsync(shop, said, "alice gets three apples", patience.Token);
+            using var response = await http.PostAsync(new Uri("orders/alice", UriKind.Relative), order, timeout.Token);
+            Assert.Equal("orders-0 @ 0\n", await response.Content.ReadAsStringAsync(timeout.Token));
+            await ReadUntilAsync(shop, output, "alice gets three apples", timeout.Token);
 
             using var kill = Process.Start("kill", ["-TERM", shop.Id.ToString(CultureInfo.InvariantCulture)]);
-            said.Append(await shop.StandardOutput.ReadToEndAsync(patience.Token));
-            await shop.WaitForExitAsync(patience.Token);
+            output.Append(await shop.StandardOutput.ReadToEndAsync(timeout.Token));
+            await shop.WaitForExitAsync(timeout.Token);
             Assert.Equal(0, shop.ExitCode);
-            Assert.DoesNotMatch("fail:|crit:|warn:|WARNING|ERROR", said.ToString());
+            Assert.DoesNotMatch("fail:|crit:|warn:|WARNING|ERROR", output.ToString());
         }
         finally
         {
@@ -48,17 +48,17 @@ public sealed class ShopSampleTests
     }
 
     /// <returns>The line that has the text.</returns>
-    private static async Task<string> SaidAsync(Process process, StringBuilder said, string text, CancellationToken end)
+    private static async Task<string> ReadUntilAsync(Process process, StringBuilder output, string text, CancellationToken end)
     {
         while (await process.StandardOutput.ReadLineAsync(end) is { } line)
         {
-            said.AppendLine(line);
+            output.AppendLine(line);
             if (line.Contains(text, StringComparison.Ordinal))
             {
                 return line;
             }
         }
 
-        throw new InvalidOperationException($"The program ended before it said \"{text}\":\n{said}");
+        throw new InvalidOperationException($"The program ended before it said \"{text}\":\n{output}");
     }
 }

@@ -28,7 +28,7 @@ public sealed class MessagePropertyTests
 
     [Theory]
     [MemberData(nameof(Apis))]
-    public void Random_messages_of_every_version_survive_the_wire(ApiKey key)
+    public void Random_messages_of_every_version_round_trip(ApiKey key)
     {
         var random = new Random(Seed + (int)key);
         var (min, max) = ApiVersions.Known(key)!.Value;
@@ -36,14 +36,14 @@ public sealed class MessagePropertyTests
         {
             for (var round = 0; round < 20; round++)
             {
-                AssertSurvives((IRequest)Make(TypeOf(key, "Request"), random, round), version);
-                AssertSurvives((IResponse)Make(TypeOf(key, "Response"), random, round), version);
+                AssertRoundTrips((IRequest)Make(TypeOf(key, "Request"), random, round), version);
+                AssertRoundTrips((IResponse)Make(TypeOf(key, "Response"), random, round), version);
             }
         }
     }
 
     [Fact]
-    public void Mutated_frames_never_throw_and_never_cost_more_than_their_size()
+    public void Mutated_frames_never_throw_and_allocate_in_proportion_to_their_size()
     {
         var random = new Random(Seed);
         var vectors = Vector.InFolder("req-").Select(vector => vector.Bytes[FrameReader.LengthBytes..]).ToArray();
@@ -66,7 +66,7 @@ public sealed class MessagePropertyTests
     [InlineData("0003000100000001ffff7fffffff")]                // Metadata v1: two billion topics
     [InlineData("0003000900000001ffff00ffffffff0f")]            // Metadata v9: four billion topics, compact
     [InlineData("000000030000000100000000ffff0000000000007fffffff")] // Produce v3
-    public void A_hostile_count_costs_nothing(string hex)
+    public void Hostile_count_causes_no_large_allocation(string hex)
     {
         var frame = Convert.FromHexString(hex);
         Decode(frame);
@@ -111,7 +111,7 @@ public sealed class MessagePropertyTests
         }
     }
 
-    private static void AssertSurvives(IRequest request, short version)
+    private static void AssertRoundTrips(IRequest request, short version)
     {
         using var first = new WireWriter();
         RequestEncoder.Encode(first, version, 1, "c", request);
@@ -126,7 +126,7 @@ public sealed class MessagePropertyTests
         Assert.Equal(Convert.ToHexString(bytes), Convert.ToHexString(second.ToArray()));
     }
 
-    private static void AssertSurvives(IResponse response, short version)
+    private static void AssertRoundTrips(IResponse response, short version)
     {
         using var first = new WireWriter();
         ResponseEncoder.Encode(first, response.Api, version, 7, response);

@@ -8,7 +8,7 @@ public sealed class VectorTests
 {
     [Theory]
     [MemberData(nameof(Vector.Requests), MemberType = typeof(Vector))]
-    public void A_captured_request_decodes_to_what_it_says_and_encodes_to_the_same_bytes(Vector vector)
+    public void Captured_request_decodes_as_expected_and_encodes_to_the_same_bytes(Vector vector)
     {
         var expected = vector.Expected;
         Assert.Equal(FrameOutcome.Frame, FrameReader.Look(vector.Bytes, int.MaxValue, out var length));
@@ -16,11 +16,11 @@ public sealed class VectorTests
         var reader = new WireReader(vector.Bytes.AsMemory(FrameReader.LengthBytes, length));
 
         Assert.True(RequestHeader.TryRead(ref reader, out var header));
-        var said = expected.GetProperty("header");
-        Assert.Equal(said.GetProperty("RequestApiKey").GetInt16(), (short)header.Key);
-        Assert.Equal(said.GetProperty("RequestApiVersion").GetInt16(), header.Version);
-        Assert.Equal(said.GetProperty("CorrelationId").GetInt32(), header.CorrelationId);
-        Assert.Equal(said.GetProperty("ClientId").GetString(), header.ClientId);
+        var expectedHeader = expected.GetProperty("header");
+        Assert.Equal(expectedHeader.GetProperty("RequestApiKey").GetInt16(), (short)header.Key);
+        Assert.Equal(expectedHeader.GetProperty("RequestApiVersion").GetInt16(), header.Version);
+        Assert.Equal(expectedHeader.GetProperty("CorrelationId").GetInt32(), header.CorrelationId);
+        Assert.Equal(expectedHeader.GetProperty("ClientId").GetString(), header.ClientId);
         Assert.Equal(expected.GetProperty("requestHeaderVersion").GetInt16(), ApiVersions.RequestHeaderVersion(header.Key, header.Version));
         Assert.Equal(expected.GetProperty("responseHeaderVersion").GetInt16(), ApiVersions.ResponseHeaderVersion(header.Key, header.Version));
 
@@ -42,7 +42,7 @@ public sealed class VectorTests
 
     [Theory]
     [MemberData(nameof(Vector.Responses), MemberType = typeof(Vector))]
-    public void A_response_that_clients_took_decodes_and_encodes_to_the_same_bytes(Vector vector)
+    public void Captured_response_decodes_as_expected_and_encodes_to_the_same_bytes(Vector vector)
     {
         var expected = vector.Expected;
         var key = (ApiKey)expected.GetProperty("apiKey").GetInt16();
@@ -61,7 +61,7 @@ public sealed class VectorTests
     }
 
     [Fact]
-    public void Variable_length_numbers_are_those_of_the_tables()
+    public void Varints_match_the_test_vectors()
     {
         var tables = Vector.Named("primitives").Expected;
         foreach (var row in tables.GetProperty("zigzagVarint").EnumerateArray())

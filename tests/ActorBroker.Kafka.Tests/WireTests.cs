@@ -32,7 +32,7 @@ public sealed class WireTests
     [InlineData(10)]
     [InlineData(1000)]
     [InlineData(5000)]
-    public void All_bytes_are_added_to_those_of_others_in_one_chunk_in_several_or_spliced(int length)
+    public void AddTo_appends_all_bytes_whether_in_one_chunk_several_or_spliced(int length)
     {
         using var writer = new WireWriter();
         var block = new byte[length];
@@ -54,7 +54,7 @@ public sealed class WireTests
     [InlineData("shop", "Shop", false)]
     [InlineData("shöp", "shöp", false)]
     [InlineData(null, "shop", false)]
-    public void A_likely_string_is_taken_only_for_its_own_bytes(string? sent, string likely, bool isTaken)
+    public void Likely_string_is_reused_only_if_the_bytes_match(string? sent, string likely, bool isTaken)
     {
         using var writer = new WireWriter();
         writer.WriteNullableString(sent, isFlexible: false);
@@ -92,7 +92,7 @@ public sealed class WireTests
 
     /// <summary>This lets the broker respond with a useful error.</summary>
     [Fact]
-    public void A_string_is_read_whose_length_has_become_negative_in_its_16_bits()
+    public void String_whose_16_bit_length_overflowed_is_read()
     {
         using var writer = new WireWriter();
         writer.WriteUInt16(40_000);
@@ -106,7 +106,7 @@ public sealed class WireTests
 
     /// <summary>A name that was accepted must still fit when it is stored.</summary>
     [Fact]
-    public void Bytes_that_are_no_text_do_not_take_more_room_when_they_are_written_again()
+    public void Invalid_utf8_does_not_grow_when_encoded_again()
     {
         using var writer = new WireWriter();
         writer.WriteInt16(short.MaxValue);
@@ -120,7 +120,7 @@ public sealed class WireTests
     [InlineData("ffffffff7f", WireError.VarIntTooLong)]
     [InlineData("ffffffffff01", WireError.VarIntTooLong)]
     [InlineData("80", WireError.EndOfFrame)]
-    public void An_overlong_or_cut_number_is_an_error(string hex, WireError expected)
+    public void Overlong_or_truncated_varint_is_an_error(string hex, WireError expected)
     {
         var reader = new WireReader(Convert.FromHexString(hex));
         reader.ReadUnsignedVarInt();
@@ -158,7 +158,7 @@ public sealed class WireTests
         Assert.Equal(expected, FrameReader.Look(Convert.FromHexString(hex), 100, out _));
 
     [Fact]
-    public void What_is_announced_can_be_read_and_written()
+    public void Advertised_versions_can_be_encoded_and_decoded()
     {
         foreach (var (key, (min, max)) in ApiVersions.Served)
         {
@@ -186,7 +186,7 @@ public sealed class WireTests
     }
 
     [Fact]
-    public void Minima_that_clients_draw_conclusions_from_are_low_enough()
+    public void Minimum_versions_that_clients_use_for_feature_detection_are_low_enough()
     {
         Assert.Equal(0, ApiVersions.Served[ApiKey.Produce].Min);
         Assert.Equal(0, ApiVersions.Served[ApiKey.FindCoordinator].Min);
@@ -197,7 +197,7 @@ public sealed class WireTests
     }
 
     [Fact]
-    public void The_answer_to_ApiVersions_has_the_oldest_header_in_every_version()
+    public void ApiVersions_response_always_has_header_version_0()
     {
         for (short version = 0; version <= 4; version++)
         {

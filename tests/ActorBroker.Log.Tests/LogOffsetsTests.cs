@@ -5,7 +5,7 @@ namespace ActorBroker.Log.Tests;
 public sealed class LogOffsetsTests
 {
     [Fact]
-    public void Positions_move_in_their_order()
+    public void Offsets_advance_in_order()
     {
         var offsets = new LogOffsets(At(5), At(7), At(10));
         Assert.Equal((At(5), At(5), At(7), At(10)), (offsets.Start, offsets.HighWatermark, offsets.Flushed, offsets.End));
@@ -22,7 +22,7 @@ public sealed class LogOffsetsTests
     }
 
     [Fact]
-    public void No_position_moves_past_another()
+    public void No_offset_passes_another()
     {
         var offsets = new LogOffsets(At(5), At(5), At(10));
         offsets.Committed(At(8));

@@ -104,7 +104,7 @@ public sealed class PartitionLogAppendTests
     }
 
     [Fact]
-    public void A_failed_write_ends_the_instance_until_it_is_reopened()
+    public void A_failed_write_makes_the_log_unusable_until_it_is_reopened()
     {
         var log = _fixture.Written(2);
         _fixture.Disk.Fail(DiskOperation.Write, ".log", bytesWritten: 150);
@@ -124,7 +124,7 @@ public sealed class PartitionLogAppendTests
     }
 
     [Fact]
-    public void A_full_disk_keeps_what_was_written_before_and_goes_on_when_there_is_room()
+    public void A_full_disk_keeps_earlier_records_and_appends_resume_when_there_is_space()
     {
         var log = _fixture.Written(3);
         _fixture.Disk.BytesMax = _fixture.Disk.Contents().Values.Sum(file => (long)file.Length) + 40;

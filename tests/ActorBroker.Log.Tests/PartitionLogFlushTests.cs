@@ -100,7 +100,7 @@ public sealed class PartitionLogFlushTests
     }
 
     [Theory, InlineData(DiskOperation.Flush), InlineData(DiskOperation.FlushFolder)]
-    public void After_a_failed_flush_nothing_is_believed(DiskOperation operation)
+    public void A_failed_flush_makes_the_log_unusable(DiskOperation operation)
     {
         var log = _fixture.Written(6, flush: false);
         _fixture.Disk.Fail(operation);

@@ -9,7 +9,7 @@ public sealed class PartitionLogFullDiskTests
     private readonly LogFixture _fixture = new();
 
     [Theory, InlineData(DiskOperation.Write, ".log", 0), InlineData(DiskOperation.Write, ".log", 150), InlineData(DiskOperation.Delete, ".checkpoint", 0)]
-    public void What_was_there_before_a_failed_append_can_be_read(DiskOperation operation, string nameEnding, int bytesWritten)
+    public void Records_from_before_a_failed_append_can_be_read(DiskOperation operation, string nameEnding, int bytesWritten)
     {
         var log = _fixture.Written(4);
         log.Close();
@@ -62,7 +62,7 @@ public sealed class PartitionLogFullDiskTests
     }
 
     [Fact]
-    public void A_log_that_cannot_be_closed_cleanly_can_be_read_on()
+    public void A_log_that_cannot_be_closed_cleanly_stays_readable()
     {
         var log = _fixture.Written(4);
         _fixture.Disk.Fail(DiskOperation.Replace);

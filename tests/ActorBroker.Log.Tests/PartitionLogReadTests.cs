@@ -87,7 +87,7 @@ public sealed class PartitionLogReadTests
     }
 
     [Fact]
-    public void A_read_stops_at_the_end_of_a_segment_and_goes_on_in_the_next()
+    public void A_read_stops_at_the_end_of_a_segment_and_continues_in_the_next()
     {
         _fixture.Settings = Small with { SegmentBytes = 500 };
         var log = _fixture.Written(12);

@@ -8,7 +8,7 @@ public sealed class PartitionLogTruncateTests
     private readonly LogFixture _fixture = new() { Settings = Small with { SegmentBytes = 500, IndexIntervalBytes = 0 } };
 
     [Theory, InlineData(16), InlineData(15), InlineData(14), InlineData(5), InlineData(1), InlineData(0)]
-    public void What_is_cut_is_gone_and_the_log_goes_on_there(long end)
+    public void Truncated_records_are_gone_and_appends_continue_at_the_new_end(long end)
     {
         var log = _fixture.Written(17);
 
@@ -24,7 +24,7 @@ public sealed class PartitionLogTruncateTests
     }
 
     [Fact]
-    public void A_power_loss_does_not_bring_back_what_was_cut()
+    public void A_power_loss_does_not_restore_truncated_records()
     {
         var log = _fixture.Written(17);
         log.TruncateTo(At(7));
@@ -38,7 +38,7 @@ public sealed class PartitionLogTruncateTests
     }
 
     [Fact]
-    public void A_batch_that_holds_the_offset_goes_as_a_whole()
+    public void The_batch_that_holds_the_offset_is_truncated_as_a_whole()
     {
         var log = _fixture.Open();
         log.Append(Batch("a"), Epoch(1));
@@ -81,7 +81,7 @@ public sealed class PartitionLogTruncateTests
     }
 
     [Fact]
-    public void A_consumer_that_read_what_was_cut_reads_what_came_in_its_place()
+    public void A_consumer_that_read_truncated_records_reads_their_replacements()
     {
         var log = _fixture.Written(8);
         Assert.Equal(8, ValuesFrom(log, At(0), bytesMax: 100).Length);

@@ -12,15 +12,15 @@ namespace ActorBroker.MultiNode;
 internal sealed class Cluster : IAsyncDisposable
 {
     /// <summary>The timeout for operations that take a moment on an idle machine.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     /// <summary>A setting for specs in which no node may be downed. On a busy machine, the default of 15 s can pass before the spec continues.</summary>
-    public const string NobodyIsExpelled = "akka.cluster.split-brain-resolver.stable-after = 60s";
+    public const string NoDowning = "akka.cluster.split-brain-resolver.stable-after = 60s";
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly GuardedFolder _folder = new();
-    private readonly List<ClusterNode> _strangers = [];
+    private readonly List<ClusterNode> _extraNodes = [];
 
     private Cluster(int nodes, string config, bool hasSteppedClocks)
     {
@@ -57,7 +57,7 @@ internal sealed class Cluster : IAsyncDisposable
         }
         catch
         {
-            foreach (var node in cluster.Nodes.Concat(cluster._strangers))
+            foreach (var node in cluster.Nodes.Concat(cluster._extraNodes))
             {
                 output.WriteLine($"=== {node.Role}, Kafka port {node.KafkaPort}, Akka port {node.AkkaPort}\n{node.Process.Tail()}");
             }
@@ -68,11 +68,11 @@ internal sealed class Cluster : IAsyncDisposable
 
     /// <summary>Creates an unstarted process outside <see cref="Nodes"/>, with separate ports and a separate folder.</summary>
     /// <param name="nodeId">May be an ID that is in use.</param>
-    public ClusterNode AddStranger(int nodeId, params string[] seeds)
+    public ClusterNode AddExtraNode(int nodeId, params string[] seeds)
     {
-        var stranger = new ClusterNode(this, nodeId, FormattableString.Invariant($"stranger-{nodeId}"), _folder.Path) { Seeds = seeds };
-        _strangers.Add(stranger);
-        return stranger;
+        var extraNode = new ClusterNode(this, nodeId, FormattableString.Invariant($"stranger-{nodeId}"), _folder.Path) { Seeds = seeds };
+        _extraNodes.Add(extraNode);
+        return extraNode;
     }
 
     /// <summary>Starts the given nodes, or all of them, concurrently, and waits until they serve clients.</summary>
@@ -81,13 +81,13 @@ internal sealed class Cluster : IAsyncDisposable
         var starting = (ids.Length == 0 ? Nodes : ids.Select(id => this[id])).ToList();
         await Task.WhenAll(starting.Select(node => Conductor.DisconnectedAsync(node.Role)));
         starting.ForEach(node => node.Launch());
-        await Task.WhenAll(starting.Select(node => node.ReadyAsync(Patience)));
+        await Task.WhenAll(starting.Select(node => node.ReadyAsync(TimeLimit)));
     }
 
     public Task Kill9Async(int id) => this[id].Process.KillAsync();
 
     /// <summary>SIGTERM, as a service manager stops it.</summary>
-    public async Task StopAsync(int id) => Assert.Equal(0, await this[id].Process.StopAsync(Patience));
+    public async Task StopAsync(int id) => Assert.Equal(0, await this[id].Process.StopAsync(TimeLimit));
 
     /// <summary>SIGSTOP.</summary>
     public void Pause(int id) => this[id].Process.Pause();
@@ -129,7 +129,7 @@ internal sealed class Cluster : IAsyncDisposable
     /// <param name="what">Describes the condition in the failure message.</param>
     public async Task AwaitAllAsync(Func<ClusterNode, Task<bool>> condition, string what, TimeSpan? timeout = null)
     {
-        using var patience = new CancellationTokenSource(timeout ?? Patience);
+        using var timeLimit = new CancellationTokenSource(timeout ?? TimeLimit);
         using var timer = new PeriodicTimer(PollInterval);
         while (true)
         {
@@ -156,11 +156,11 @@ internal sealed class Cluster : IAsyncDisposable
 
             try
             {
-                await timer.WaitForNextTickAsync(patience.Token);
+                await timer.WaitForNextTickAsync(timeLimit.Token);
             }
             catch (OperationCanceledException)
             {
-                throw new MultiNodeException($"{what}: not so on {string.Join(", ", failing)} after {(timeout ?? Patience).TotalSeconds} s");
+                throw new MultiNodeException($"{what}: not so on {string.Join(", ", failing)} after {(timeout ?? TimeLimit).TotalSeconds} s");
             }
         }
     }
@@ -230,7 +230,7 @@ internal sealed class Cluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var node in Nodes.Concat(_strangers))
+        foreach (var node in Nodes.Concat(_extraNodes))
         {
             await node.Process.DisposeAsync();
         }

@@ -25,9 +25,9 @@ internal static class Program
         switch (play)
         {
             case "broker" when words.TryGetValue("--config", out var config):
-                return await BrokerRole.RunAsync(agent, await File.ReadAllTextAsync(config), words.ContainsKey("--clock") ? new SteppedClock() : null, () => ObeyAsync(agent));
+                return await BrokerRole.RunAsync(agent, await File.ReadAllTextAsync(config), words.ContainsKey("--clock") ? new SteppedClock() : null, () => RunCommandsAsync(agent));
             case "echo" when words.TryGetValue("--config", out var config):
-                return await EchoRole.RunAsync(agent, await File.ReadAllTextAsync(config), () => ObeyAsync(agent));
+                return await EchoRole.RunAsync(agent, await File.ReadAllTextAsync(config), () => RunCommandsAsync(agent));
             default:
                 await Console.Error.WriteLineAsync(Usage);
                 return 2;
@@ -35,7 +35,7 @@ internal static class Program
     }
 
     /// <summary>Runs commands. Once the conductor is gone, a graceful shutdown is pointless: the data folder is already deleted.</summary>
-    private static async Task ObeyAsync(RoleAgent agent)
+    private static async Task RunCommandsAsync(RoleAgent agent)
     {
         if (await agent.RunAsync())
         {

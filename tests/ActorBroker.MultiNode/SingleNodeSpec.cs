@@ -34,7 +34,7 @@ public sealed class SingleNodeSpec(ITestOutputHelper output)
     });
 
     [Fact]
-    public Task A_stopped_node_is_silent_and_goes_on() => Cluster.RunAsync(1, output, async cluster =>
+    public Task A_paused_node_does_not_respond_until_it_is_resumed() => Cluster.RunAsync(1, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster[1].CreateTopicAsync("orders");
@@ -42,11 +42,11 @@ public sealed class SingleNodeSpec(ITestOutputHelper output)
         await client.ProduceAsync("orders", 0, "before");
 
         cluster.Pause(1);
-        var answer = client.AskAsync<ProduceResponse>(KafkaRequests.Produce("orders", 0, KafkaRequests.Batch("meanwhile")), 9);
-        await Assert.ThrowsAsync<TimeoutException>(() => answer.WaitAsync(Silence));
+        var response = client.AskAsync<ProduceResponse>(KafkaRequests.Produce("orders", 0, KafkaRequests.Batch("meanwhile")), 9);
+        await Assert.ThrowsAsync<TimeoutException>(() => response.WaitAsync(Silence));
         cluster.Resume(1);
 
-        Assert.Equal(1, (await answer).Responses[0].PartitionResponses[0].BaseOffset);
+        Assert.Equal(1, (await response).Responses[0].PartitionResponses[0].BaseOffset);
         Assert.Equal(["before", "meanwhile"], await client.ConsumeAsync("orders", 0));
         await cluster.StopAsync(1);
     });

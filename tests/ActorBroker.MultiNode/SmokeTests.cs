@@ -50,7 +50,7 @@ public sealed class SmokeTests
     private static async Task RoundTripAsync(BrokerNode node, string value)
     {
         using var system = ActorSystem.Create("smoke", $$"""akka.loglevel = ERROR, actorbroker.client.contact-points = ["{{node.Bootstrap}}"]""");
-        using var limit = new CancellationTokenSource(Cluster.Patience);
+        using var limit = new CancellationTokenSource(Cluster.TimeLimit);
         var client = BrokerClient.Get(system);
         await using var producer = client.CreateProducer<string, string>();
         for (var partition = 0; partition < Partitions; partition++)

@@ -13,14 +13,14 @@ public sealed class AbuseTests
 {
     private const long MoreBytesMax = 150L << 20;
     private const int Partitions = 4;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
     private static readonly string[] Settings = ["send-timeout=2s", "request-receive-timeout=2s", "reply-bytes-total-max=16m", "in-flight-bytes-total-max=16m"];
 
     [SkippableFact]
-    public async Task Clients_that_abuse_a_node_do_not_take_its_memory_nor_its_time()
+    public async Task Abusive_clients_exhaust_neither_the_memory_nor_the_time_of_a_node()
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "needs /proc: run it on Linux");
-        using var end = new CancellationTokenSource(Patience * 2);
+        using var end = new CancellationTokenSource(TimeLimit * 2);
         using var node = NodeProcess.Start(
             ["--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1", .. Settings.SelectMany(setting => new[] { "--set", $"broker.kafka.{setting}" })]);
         var port = int.Parse((await node.ReadyAsync())["kafka"].Split(':')[^1], CultureInfo.InvariantCulture);
@@ -30,7 +30,7 @@ public sealed class AbuseTests
         try
         {
             await AddIdleAsync(connections, port, end.Token);
-            var deaf = await AddDeafAsync(connections, port, end.Token);
+            var deaf = await AddNonReadingAsync(connections, port, end.Token);
             var slow = await AddSlowAsync(connections, port, end.Token);
             await ChurnAsync(port, end.Token);
 
@@ -79,7 +79,7 @@ public sealed class AbuseTests
     }
 
     /// <summary>Repeatedly fetches 2 GB and reads no response.</summary>
-    private static async Task<Socket> AddDeafAsync(List<Socket> connections, int port, CancellationToken end)
+    private static async Task<Socket> AddNonReadingAsync(List<Socket> connections, int port, CancellationToken end)
     {
         var topic = (await KafkaClient.AskOnceAsync<MetadataResponse>(port, new MetadataRequest { Topics = [new() { Name = "t" }] }, end)).Topics[0];
         var fetch = KafkaClient.Frame(new FetchRequest
@@ -148,6 +148,6 @@ public sealed class AbuseTests
                 return true;
             }
         },
-        Patience,
+        TimeLimit,
         "closed by the node");
 }

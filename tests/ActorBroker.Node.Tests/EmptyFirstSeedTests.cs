@@ -17,7 +17,7 @@ public sealed class EmptyFirstSeedTests : IDisposable
     {
         using (NodeProcess first = Start(1), second = Start(2), third = Start(3))
         {
-            await first.SaidAsync("membership is now 1,2,3");
+            await first.AwaitLineAsync("membership is now 1,2,3");
             using var admin = new BrokerAdmin((await first.ReadyAsync())["kafka"]);
             await admin.CreateTopicAsync(new("orders"));    // commits that membership
         }
@@ -32,13 +32,13 @@ public sealed class EmptyFirstSeedTests : IDisposable
     }
 
     [Fact]
-    public async Task It_searches_again_while_a_running_seed_does_not_join_and_starts_alone_when_none_answers()
+    public async Task It_searches_again_while_a_running_seed_does_not_join_and_starts_alone_when_none_responds()
     {
         var waitingElsewhere = Start(2, seeds: [_ports[2]]);
         using var one = Start(1);
         using (waitingElsewhere)
         {
-            await one.SaidAsync($"restarting to join them: 127.0.0.1:{_ports[1]}");
+            await one.AwaitLineAsync($"restarting to join them: 127.0.0.1:{_ports[1]}");
             Assert.DoesNotContain(one.Lines, line => line.Contains("bootstraps a new one", StringComparison.Ordinal));
         }
 

@@ -36,7 +36,7 @@ public sealed class FailedFsyncTests : IDisposable
 
         _calls.FailFsync("*/t-0/*.log");
         Assert.Equal(ErrorCode.KafkaStorageError, await ProduceAsync(client, "t"));
-        await _node.SaidAsync($".log: cannot flush: {Failure}");
+        await _node.AwaitLineAsync($".log: cannot flush: {Failure}");
         _calls.Repair();
         Assert.Equal(ErrorCode.KafkaStorageError, await ProduceAsync(client, "t"));
 
@@ -59,7 +59,7 @@ public sealed class FailedFsyncTests : IDisposable
         _calls.FailFsync("*/hard.states");
 
         Assert.Equal(ErrorCode.KafkaStorageError, await ProduceAsync(client, "t"));
-        await _node.SaidAsync($"hard.states: cannot flush: {Failure}");
+        await _node.AwaitLineAsync($"hard.states: cannot flush: {Failure}");
     }
 
     [SkippableFact]
@@ -72,7 +72,7 @@ public sealed class FailedFsyncTests : IDisposable
         request.Topics.Add(new() { Name = "t", NumPartitions = 1, ReplicationFactor = 1 });
 
         Assert.NotEqual(0, (await client.AskAsync<CreateTopicsResponse>(request, 5)).Topics[0].ErrorCode);
-        await _node.SaidAsync($".log: cannot flush: {Failure}");
+        await _node.AwaitLineAsync($".log: cannot flush: {Failure}");
     }
 
     [SkippableFact]
@@ -111,7 +111,7 @@ public sealed class FailedFsyncTests : IDisposable
 
         _calls.Repair();
         await ProduceAsync(client, "t");
-        await _node.SaidAsync(".log: cannot flush: close failed: Input/output error");
+        await _node.AwaitLineAsync(".log: cannot flush: close failed: Input/output error");
     }
 
     [SkippableFact]
@@ -122,7 +122,7 @@ public sealed class FailedFsyncTests : IDisposable
             "t", 1, ("retention.ms", "-1"), ("remote.storage.enable", "true"), ("remote.log.upload.interval.ms", "100"));
         _calls.FailFsync("*/objects/topics/*.part");
         await client.ProduceAsync("t", 0, "a");
-        await _node.SaidAsync(Failure);
+        await _node.AwaitLineAsync(Failure);
         Assert.DoesNotContain(
             Directory.GetFiles(Path.Combine(Data, "objects", "topics"), "*", SearchOption.AllDirectories),
             file => Path.GetExtension(file) != ".part");

@@ -11,8 +11,8 @@ namespace ActorBroker.Node.Tests;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class FullDiskTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
-    private readonly CancellationTokenSource _patience = new(Patience);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(5);
+    private readonly CancellationTokenSource _timeout = new(TimeLimit);
     private readonly int _port = FreePorts.Take();
     private readonly string _logs = Directory.CreateTempSubdirectory("actorbroker-full-").FullName;
     private int _starts;
@@ -23,18 +23,18 @@ public sealed class FullDiskTests : IDisposable
 
     public void Dispose()
     {
-        _patience.Dispose();
+        _timeout.Dispose();
         Directory.Delete(_logs, recursive: true);
     }
 
     [SkippableFact]
-    public async Task Producers_are_refused_readers_go_on_and_the_replica_recovers_with_room_without_a_restart()
+    public async Task Producers_are_refused_consumers_continue_and_the_replica_recovers_without_a_restart()
     {
         using var disk = SmallDisk.Mount(megabytes: 8);
         var ledger = new PartitionLedger(new TopicPartition("t", 0));
         using (var node = await StartAsync(disk))
         {
-            using var client = await KafkaClient.ConnectAsync(_port, _patience.Token);
+            using var client = await KafkaClient.ConnectAsync(_port, _timeout.Token);
             await CreateAsync(client, "t");
             Assert.Equal(ErrorCode.None, await ProduceAsync(client, ledger, 60_000));
             disk.Fill();
@@ -45,49 +45,49 @@ public sealed class FullDiskTests : IDisposable
             }
 
             Assert.Equal(ErrorCode.KafkaStorageError, await ProduceAsync(client, ledger, 10));
-            await LogCheck.RunAsync(client, ledger, _patience.Token);
+            await LogCheck.RunAsync(client, ledger, _timeout.Token);
             Assert.Equal(ledger.End, await EndOfAsync(client));
-            var topics = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, _patience.Token);
+            var topics = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, _timeout.Token);
             Assert.Equal("t", Assert.Single(topics.Topics).Name);
-            await IsSaidAsync("fenced");
+            await AwaitLoggedAsync("fenced");
 
             disk.MakeRoom();
             await Eventually.GetAsync(() => ProduceAsync(client, ledger, 60_000), error => error == ErrorCode.None);
-            await LogCheck.RunAsync(client, ledger, _patience.Token);
-            await node.KillAsync(_patience.Token);
+            await LogCheck.RunAsync(client, ledger, _timeout.Token);
+            await node.KillAsync(_timeout.Token);
         }
 
-        var said = Assert.Single(await File.ReadAllLinesAsync(LogFile), line => line.Contains("fenced", StringComparison.Ordinal));
-        Assert.Contains("t-0: fenced, takes no more records; what it has can be read", said, StringComparison.Ordinal);
-        Assert.Contains(".log: cannot write", said, StringComparison.Ordinal);
-        Assert.Contains("No space left on device", said, StringComparison.Ordinal);
-        Assert.Contains("recovers without a restart", said, StringComparison.Ordinal);
+        var logged = Assert.Single(await File.ReadAllLinesAsync(LogFile), line => line.Contains("fenced", StringComparison.Ordinal));
+        Assert.Contains("t-0: fenced, takes no more records; what it has can be read", logged, StringComparison.Ordinal);
+        Assert.Contains(".log: cannot write", logged, StringComparison.Ordinal);
+        Assert.Contains("No space left on device", logged, StringComparison.Ordinal);
+        Assert.Contains("recovers without a restart", logged, StringComparison.Ordinal);
 
-        await GoesOnWithRoomAsync(disk, ledger);
+        await AssertRecoversAsync(disk, ledger);
     }
 
     [SkippableFact]
-    public async Task With_a_mark_for_free_space_the_disk_never_gets_full_and_the_node_goes_on_by_itself()
+    public async Task With_a_free_space_threshold_the_disk_never_fills_and_the_node_recovers_by_itself()
     {
         const int Bytes = 60_000;
         _freePercentMin = 25;
         using var disk = SmallDisk.Mount(megabytes: 8);
         var ledger = new PartitionLedger(new TopicPartition("t", 0));
         using var node = await StartAsync(disk);
-        using var client = await KafkaClient.ConnectAsync(_port, _patience.Token);
+        using var client = await KafkaClient.ConnectAsync(_port, _timeout.Token);
         await CreateAsync(client, "t");
         disk.Fill(leaving: 1_500_000);
 
         await Eventually.GetAsync(() => ProduceAsync(client, ledger, Bytes), error => error == ErrorCode.KafkaStorageError);
-        await LogCheck.RunAsync(client, ledger, _patience.Token);
-        await IsSaidAsync("producers are refused until 2.5 MiB are free");
+        await LogCheck.RunAsync(client, ledger, _timeout.Token);
+        await AwaitLoggedAsync("producers are refused until 2.5 MiB are free");
 
         disk.MakeRoom();
         await Eventually.GetAsync(() => ProduceAsync(client, ledger, Bytes), error => error == ErrorCode.None);
-        await LogCheck.RunAsync(client, ledger, _patience.Token);
-        await IsSaidAsync("producers are served again");
+        await LogCheck.RunAsync(client, ledger, _timeout.Token);
+        await AwaitLoggedAsync("producers are served again");
         Assert.DoesNotContain("fenced", await File.ReadAllTextAsync(LogFile), StringComparison.Ordinal);
-        await node.KillAsync(_patience.Token);
+        await node.KillAsync(_timeout.Token);
     }
 
     [SkippableFact]
@@ -100,7 +100,7 @@ public sealed class FullDiskTests : IDisposable
         var startup = Path.Combine(disk.Path, "data", "startup.reserve");
         using (var node = await StartAsync(disk))
         {
-            using var client = await KafkaClient.ConnectAsync(_port, _patience.Token);
+            using var client = await KafkaClient.ConnectAsync(_port, _timeout.Token);
             await client.CreateTopicAsync("t", 1, ("segment.bytes", "200000"));
             for (var i = 0; i < 50; i++)
             {
@@ -109,22 +109,22 @@ public sealed class FullDiskTests : IDisposable
 
             await Eventually.TrueAsync(() => new FileInfo(startup) is { Exists: true, Length: ReserveBytes });
             disk.Fill();
-            await IsSaidAsync("released its reserve of 0.5 MiB for deletions");
+            await AwaitLoggedAsync("released its reserve of 0.5 MiB for deletions");
             disk.Fill();
-            await node.KillAsync(_patience.Token);
+            await node.KillAsync(_timeout.Token);
         }
 
         using var restarted = await StartAsync(disk);
-        using var again = await KafkaClient.ConnectAsync(_port, _patience.Token);
-        await LogCheck.RunAsync(again, ledger, _patience.Token);
+        using var again = await KafkaClient.ConnectAsync(_port, _timeout.Token);
+        await LogCheck.RunAsync(again, ledger, _timeout.Token);
         Assert.Equal(ErrorCode.KafkaStorageError, await ProduceAsync(again, ledger, 10));
         var lower = new IncrementalAlterConfigsRequest
         {
             Resources = [new() { ResourceType = 2, ResourceName = "t", Configs = [new() { Name = "retention.bytes", Value = "100000" }] }],
         };
-        Assert.Equal(0, (await again.AskAsync<IncrementalAlterConfigsResponse>(lower, _patience.Token)).Responses[0].ErrorCode);
+        Assert.Equal(0, (await again.AskAsync<IncrementalAlterConfigsResponse>(lower, _timeout.Token)).Responses[0].ErrorCode);
         await Eventually.GetAsync(() => ProduceAsync(again, ledger, 10), error => error == ErrorCode.None);
-        await restarted.KillAsync(_patience.Token);
+        await restarted.KillAsync(_timeout.Token);
     }
 
     [SkippableFact]
@@ -134,7 +134,7 @@ public sealed class FullDiskTests : IDisposable
         var ledger = new PartitionLedger(new TopicPartition("t", 0));
         using (var node = await StartAsync(disk))
         {
-            using var client = await KafkaClient.ConnectAsync(_port, _patience.Token);
+            using var client = await KafkaClient.ConnectAsync(_port, _timeout.Token);
             await CreateAsync(client, "t");
             for (var i = 0; i < 10; i++)
             {
@@ -142,15 +142,15 @@ public sealed class FullDiskTests : IDisposable
             }
 
             disk.Fill();
-            await node.TerminateAsync(_patience.Token);
+            await node.TerminateAsync(_timeout.Token);
         }
 
         Assert.Contains(await File.ReadAllLinesAsync(LogFile), line => line.StartsWith("stopped", StringComparison.Ordinal));
-        await GoesOnWithRoomAsync(disk, ledger);
+        await AssertRecoversAsync(disk, ledger);
     }
 
     [SkippableFact]
-    public async Task A_node_that_finds_no_room_at_its_start_says_so_or_serves_what_it_has()
+    public async Task A_node_that_starts_on_a_full_disk_reports_it_or_serves_its_data()
     {
         using var disk = SmallDisk.Mount(megabytes: 8);
         disk.Fill();
@@ -162,17 +162,17 @@ public sealed class FullDiskTests : IDisposable
         var ledger = new PartitionLedger(new TopicPartition("t", 0));
         using (var node = await StartAsync(disk))
         {
-            using var client = await KafkaClient.ConnectAsync(_port, _patience.Token);
+            using var client = await KafkaClient.ConnectAsync(_port, _timeout.Token);
             await CreateAsync(client, "t");
             Assert.Equal(ErrorCode.None, await ProduceAsync(client, ledger, 5_000));
-            await node.KillAsync(_patience.Token);
+            await node.KillAsync(_timeout.Token);
         }
 
         disk.Fill();
         bool hasFailed;
         using (var node = NewNode(disk))
         {
-            await Task.WhenAny(node.Ready).WaitAsync(_patience.Token);
+            await Task.WhenAny(node.Ready).WaitAsync(_timeout.Token);
             hasFailed = node.Ready.IsFaulted;
         }
 
@@ -182,11 +182,11 @@ public sealed class FullDiskTests : IDisposable
             Assert.Contains("No space left on device", await File.ReadAllTextAsync(LogFile), StringComparison.Ordinal);
         }
 
-        await GoesOnWithRoomAsync(disk, ledger);
+        await AssertRecoversAsync(disk, ledger);
     }
 
     [SkippableFact]
-    public async Task A_folder_that_cannot_be_written_is_said_in_one_line()
+    public async Task An_unwritable_folder_is_reported_in_one_line()
     {
         using var disk = SmallDisk.Mount(megabytes: 8);
         disk.MakeReadOnly();
@@ -194,12 +194,12 @@ public sealed class FullDiskTests : IDisposable
     }
 
     [SkippableFact]
-    public async Task A_nodes_own_folder_that_cannot_be_written_any_more_is_said_in_one_line()
+    public async Task An_existing_data_folder_that_became_unwritable_is_reported_in_one_line()
     {
         using var disk = SmallDisk.Mount(megabytes: 8);
         using (var node = await StartAsync(disk))
         {
-            await node.TerminateAsync(_patience.Token);
+            await node.TerminateAsync(_timeout.Token);
         }
 
         disk.MakeReadOnly();
@@ -224,19 +224,19 @@ public sealed class FullDiskTests : IDisposable
     }
 
     /// <summary>Waits until a word appears in the node's log, which is written after the responses.</summary>
-    private async Task IsSaidAsync(string word) =>
-        await Eventually.GetAsync(() => File.ReadAllTextAsync(LogFile), said => said.Contains(word, StringComparison.Ordinal));
+    private async Task AwaitLoggedAsync(string word) =>
+        await Eventually.GetAsync(() => File.ReadAllTextAsync(LogFile), logged => logged.Contains(word, StringComparison.Ordinal));
 
     /// <summary>Restarts the node with free space, and checks that it has all records and accepts more.</summary>
-    private async Task GoesOnWithRoomAsync(SmallDisk disk, PartitionLedger ledger)
+    private async Task AssertRecoversAsync(SmallDisk disk, PartitionLedger ledger)
     {
         disk.MakeRoom();
         using var node = await StartAsync(disk);
-        using var client = await KafkaClient.ConnectAsync(_port, _patience.Token);
-        await LogCheck.RunAsync(client, ledger, _patience.Token);
+        using var client = await KafkaClient.ConnectAsync(_port, _timeout.Token);
+        await LogCheck.RunAsync(client, ledger, _timeout.Token);
         Assert.Equal(ErrorCode.None, await ProduceAsync(client, ledger, 60_000));
-        await LogCheck.RunAsync(client, ledger, _patience.Token);
-        await node.KillAsync(_patience.Token);
+        await LogCheck.RunAsync(client, ledger, _timeout.Token);
+        await node.KillAsync(_timeout.Token);
     }
 
     private Benchmarks.Cluster.NodeProcess NewNode(SmallDisk disk)
@@ -255,7 +255,7 @@ public sealed class FullDiskTests : IDisposable
         var node = NewNode(disk);
         try
         {
-            await node.Ready.WaitAsync(_patience.Token);
+            await node.Ready.WaitAsync(_timeout.Token);
             return node;
         }
         catch
@@ -268,7 +268,7 @@ public sealed class FullDiskTests : IDisposable
     private async Task CreateAsync(KafkaClient client, string topic)
     {
         var request = new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1 }] };
-        Assert.Equal(ErrorCode.None, (ErrorCode)(await client.AskAsync<CreateTopicsResponse>(request, _patience.Token)).Topics[0].ErrorCode);
+        Assert.Equal(ErrorCode.None, (ErrorCode)(await client.AskAsync<CreateTopicsResponse>(request, _timeout.Token)).Topics[0].ErrorCode);
     }
 
     private async Task<ErrorCode> ProduceAsync(KafkaClient client, PartitionLedger ledger, int bytes)
@@ -282,20 +282,20 @@ public sealed class FullDiskTests : IDisposable
             TimeoutMs = 30_000,
             TopicData = [new() { Name = ledger.Partition.Topic, PartitionData = [new() { Index = 0, Records = batch.ToArray() }] }],
         };
-        var answer = (await client.AskAsync<ProduceResponse>(request, _patience.Token)).Responses[0].PartitionResponses[0];
-        if (answer.ErrorCode == 0)
+        var response = (await client.AskAsync<ProduceResponse>(request, _timeout.Token)).Responses[0].PartitionResponses[0];
+        if (response.ErrorCode == 0)
         {
-            ledger.NoteAcknowledged(answer.BaseOffset, [id]);
+            ledger.NoteAcknowledged(response.BaseOffset, [id]);
         }
 
-        return (ErrorCode)answer.ErrorCode;
+        return (ErrorCode)response.ErrorCode;
     }
 
     private async Task<long> EndOfAsync(KafkaClient client)
     {
         const long Latest = -1;
         var request = new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Timestamp = Latest }] }] };
-        var found = (await client.AskAsync<ListOffsetsResponse>(request, _patience.Token)).Topics[0].Partitions[0];
+        var found = (await client.AskAsync<ListOffsetsResponse>(request, _timeout.Token)).Topics[0].Partitions[0];
         Assert.Equal(ErrorCode.None, (ErrorCode)found.ErrorCode);
         return found.Offset;
     }

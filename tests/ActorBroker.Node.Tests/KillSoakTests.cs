@@ -18,7 +18,7 @@ public sealed class KillSoakTests
             using var soak = new KillSoak(new KillPlan(Times: 5, Seed: 3) { StartMax = TimeSpan.FromMinutes(1) }, folder.FullName, output);
             await soak.RunAsync(CancellationToken.None);
         }
-        catch (PromiseBrokenException broken)
+        catch (GuaranteeViolatedException broken)
         {
             Assert.Fail($"{broken.Message}\n{output}");
         }
@@ -37,13 +37,13 @@ public sealed class KillSoakTests
         stream.Take(Batch(0, 1));
         Assert.Equal(1, stream.Next);
 
-        Assert.Contains("offset 2 came where 1 must follow", Assert.Throws<PromiseBrokenException>(() => stream.Take(Batch(2, 2))).Message, StringComparison.Ordinal);
-        Assert.Contains("offset 0 came where 1 must follow", Assert.Throws<PromiseBrokenException>(() => stream.Take(Batch(0, 1))).Message, StringComparison.Ordinal);
-        Assert.Contains("record 1 of that producer", Assert.Throws<PromiseBrokenException>(() => stream.Take(Batch(1, 0))).Message, StringComparison.Ordinal);
+        Assert.Contains("offset 2 came where 1 must follow", Assert.Throws<GuaranteeViolatedException>(() => stream.Take(Batch(2, 2))).Message, StringComparison.Ordinal);
+        Assert.Contains("offset 0 came where 1 must follow", Assert.Throws<GuaranteeViolatedException>(() => stream.Take(Batch(0, 1))).Message, StringComparison.Ordinal);
+        Assert.Contains("record 1 of that producer", Assert.Throws<GuaranteeViolatedException>(() => stream.Take(Batch(1, 0))).Message, StringComparison.Ordinal);
 
         var damaged = Batch(1, 2);
         damaged[^1] ^= 1;
-        Assert.Throws<PromiseBrokenException>(() => stream.Take(damaged));
+        Assert.Throws<GuaranteeViolatedException>(() => stream.Take(damaged));
     }
 
     [Fact]
@@ -53,8 +53,8 @@ public sealed class KillSoakTests
         ledger.NoteAcknowledged(5, [new RecordId(1, 10), new RecordId(1, 11)]);
 
         ledger.NoteRead(6, new RecordId(1, 11));
-        Assert.Throws<PromiseBrokenException>(() => ledger.NoteRead(6, new RecordId(1, 12)));
-        Assert.Throws<PromiseBrokenException>(() => ledger.NoteRead(7, new RecordId(1, 11)));
+        Assert.Throws<GuaranteeViolatedException>(() => ledger.NoteRead(6, new RecordId(1, 12)));
+        Assert.Throws<GuaranteeViolatedException>(() => ledger.NoteRead(7, new RecordId(1, 11)));
         Assert.Equal(7, ledger.End);
     }
 
@@ -65,8 +65,8 @@ public sealed class KillSoakTests
         ledger.NoteDeletionWanted(20);
         ledger.NoteStart(20, before: 0);
 
-        Assert.Throws<PromiseBrokenException>(() => ledger.NoteStart(19, before: 20));
-        Assert.Throws<PromiseBrokenException>(() => ledger.NoteStart(21, before: 20));
+        Assert.Throws<GuaranteeViolatedException>(() => ledger.NoteStart(19, before: 20));
+        Assert.Throws<GuaranteeViolatedException>(() => ledger.NoteStart(21, before: 20));
     }
 
     private static PartitionLedger Ledger() => new(new TopicPartition("t", 0));

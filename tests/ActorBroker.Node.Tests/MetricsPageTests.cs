@@ -18,10 +18,10 @@ public sealed class MetricsPageTests : IDisposable
     }
 
     [Fact]
-    public void What_is_observed_is_there_as_long_as_it_is_told()
+    public void An_observed_value_is_exported_only_while_it_is_reported()
     {
-        Measurement<long>[] told = [Of(5, "orders"), Of(7, "a\"b\\c\nd")];
-        _meter.CreateObservableGauge("topic.size", () => told, "By", "Size of a topic.");
+        Measurement<long>[] observed = [Of(5, "orders"), Of(7, "a\"b\\c\nd")];
+        _meter.CreateObservableGauge("topic.size", () => observed, "By", "Size of a topic.");
 
         Assert.Equal(
             """
@@ -32,7 +32,7 @@ public sealed class MetricsPageTests : IDisposable
 
             """, Read());
 
-        told = [Of(6, "orders")];
+        observed = [Of(6, "orders")];
         Assert.Contains("\"orders\",part_no=\"3\"} 6\n", Read(), StringComparison.Ordinal);
         Assert.DoesNotContain("\\c", Read(), StringComparison.Ordinal);
 
@@ -73,7 +73,7 @@ public sealed class MetricsPageTests : IDisposable
     }
 
     [Fact]
-    public void An_instrument_that_fails_does_not_take_the_others_along()
+    public void A_failing_instrument_does_not_affect_the_others()
     {
         _meter.CreateObservableGauge("broken", new Func<long>(() => throw new InvalidOperationException("broken")));
         _meter.CreateObservableGauge("whole", () => 1L);
@@ -82,7 +82,7 @@ public sealed class MetricsPageTests : IDisposable
     }
 
     [Fact]
-    public void To_take_a_time_allocates_nothing()
+    public void Recording_a_duration_allocates_nothing()
     {
         var times = _meter.CreateHistogram<double>("request.duration");
         var kind = new KeyValuePair<string, object?>("request", "Fetch");

@@ -7,7 +7,7 @@ namespace ActorBroker.Node.Tests;
 /// <summary>The node program as a child process, with a folder that is deleted with it.</summary>
 internal sealed class NodeProcess : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
     private readonly Process _process;
     private readonly TaskCompletionSource<string> _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task<string> _errors;
@@ -81,15 +81,15 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>Waits for the ready line, and returns its fields by name.</summary>
     public async Task<Dictionary<string, string>> ReadyAsync()
     {
-        var line = await _ready.Task.WaitAsync(Patience);
+        var line = await _ready.Task.WaitAsync(TimeLimit);
         return line.Split(' ').Skip(1).Select(word => word.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1]);
     }
 
     /// <summary>Waits for a line that follows those already awaited.</summary>
-    public async Task SaidAsync(string text)
+    public async Task AwaitLineAsync(string text)
     {
-        using var patience = new CancellationTokenSource(Patience);
-        while (!(await _unread.Reader.ReadAsync(patience.Token)).Contains(text, StringComparison.Ordinal))
+        using var timeout = new CancellationTokenSource(TimeLimit);
+        while (!(await _unread.Reader.ReadAsync(timeout.Token)).Contains(text, StringComparison.Ordinal))
         {
         }
     }
@@ -97,10 +97,10 @@ internal sealed class NodeProcess : IDisposable
     /// <summary>Waits for the end.</summary>
     public async Task<(int ExitCode, string Errors)> EndAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
-        var errors = await _errors.WaitAsync(patience.Token);
-        await _output.WaitAsync(patience.Token);
-        await _process.WaitForExitAsync(patience.Token);
+        using var timeout = new CancellationTokenSource(TimeLimit);
+        var errors = await _errors.WaitAsync(timeout.Token);
+        await _output.WaitAsync(timeout.Token);
+        await _process.WaitForExitAsync(timeout.Token);
         return (_process.ExitCode, errors.Trim());
     }
 

@@ -13,7 +13,7 @@ public sealed class NodeProgramTests
     [Theory]
     [InlineData("TERM")]
     [InlineData("INT")]
-    public async Task It_says_that_it_is_ready_and_stops_cleanly_on_a_signal(string signal)
+    public async Task Node_reports_readiness_and_stops_cleanly_on_a_signal(string signal)
     {
         using var node = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0", "--node-id", "7");
 
@@ -32,7 +32,7 @@ public sealed class NodeProgramTests
     }
 
     [Fact]
-    public async Task What_was_mistyped_is_said_in_one_line()
+    public async Task A_mistyped_argument_is_reported_in_one_line()
     {
         using var node = NodeProcess.Start("--kafka-prot", "9092");
 
@@ -45,7 +45,7 @@ public sealed class NodeProgramTests
     }
 
     [Fact]
-    public async Task Nodes_that_come_and_go_in_order_say_so_in_a_few_plain_lines_and_one_that_is_killed_is_missed()
+    public async Task Graceful_joins_and_leaves_are_logged_briefly_and_a_killed_node_is_detected()
     {
         const string Plain = "^([0-9-]{10}T[0-9:.]{12}Z INFO  [a-z]+ {2,}[A-Z]|ready node=|stopped node=)";
         var (first, second) = (FreePorts.Take(), FreePorts.Take());
@@ -54,8 +54,8 @@ public sealed class NodeProgramTests
             "--data", Path.Combine(kept.Path, $"node-{id}"), "--node-id", $"{id}", "--kafka-port", "0", "--http-port", "-1", "--akka-port", $"{port}",
             "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{first}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{second}");
         using var one = Start(1, first);
-        await one.SaidAsync($"Waiting for a node of the cluster: 127.0.0.1:{second}");
-        await one.SaidAsync("ready ");
+        await one.AwaitLineAsync($"Waiting for a node of the cluster: 127.0.0.1:{second}");
+        await one.AwaitLineAsync("ready ");
 
         using (var two = Start(2, second))
         {
@@ -65,7 +65,7 @@ public sealed class NodeProgramTests
             Assert.All(two.Lines, line => Assert.Matches(Plain, line));
         }
 
-        await one.SaidAsync("Node 2 has left");
+        await one.AwaitLineAsync("Node 2 has left");
         Assert.All(one.Lines, line => Assert.Matches(Plain, line));
 
         using (var again = Start(2, second))
@@ -73,17 +73,17 @@ public sealed class NodeProgramTests
             await again.ReadyAsync();
         }
 
-        await one.SaidAsync("Node 2 at 127.0.0.1:" + second + " cannot be reached");
+        await one.AwaitLineAsync("Node 2 at 127.0.0.1:" + second + " cannot be reached");
     }
 
     [Fact]
-    public async Task It_lives_before_it_is_ready_and_tells_its_metrics()
+    public async Task Node_is_live_before_it_is_ready_and_serves_its_metrics()
     {
         var (port, missing) = (FreePorts.Take(), FreePorts.Take());
         using var node = NodeProcess.Start(
             "--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", "--seed", $"akka.tcp://ActorBroker@127.0.0.1:{missing}");
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
-        await node.SaidAsync("Waiting for a node of the cluster");
+        await node.AwaitLineAsync("Waiting for a node of the cluster");
         await Eventually.TrueAsync(() => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Any(open => open.Port == port));
 
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.ServiceUnavailable), (await StatusAsync("/health/live"), await StatusAsync("/health/ready")));
@@ -99,22 +99,22 @@ public sealed class NodeProgramTests
 
         async Task<HttpStatusCode> StatusAsync(string path)
         {
-            using var answer = await http.GetAsync(new Uri(path, UriKind.Relative));
-            return answer.StatusCode;
+            using var response = await http.GetAsync(new Uri(path, UriKind.Relative));
+            return response.StatusCode;
         }
     }
 
     [Theory]
     [InlineData("")]
     [InlineData("GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n")]
-    public async Task Who_is_silent_or_reads_no_answers_gives_way_to_a_health_check_and_a_change_does_not(string request)
+    public async Task Idle_or_stalled_connections_are_evicted_for_a_health_check_and_an_active_change_is_not(string request)
     {
         using var node = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0", "--set", "broker.http.connections-max=1");
         var address = new Uri($"http://{(await node.ReadyAsync())["http"]}/health");
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         using var holder = new TcpClient { ReceiveBufferSize = 1024 };
-        await holder.ConnectAsync(address.Host, address.Port, patience.Token);
-        await holder.GetStream().WriteAsync(Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(request, 1000))), patience.Token);
+        await holder.ConnectAsync(address.Host, address.Port, timeout.Token);
+        await holder.GetStream().WriteAsync(Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(request, 1000))), timeout.Token);
         await Eventually.TrueAsync(() => request.Length == 0 || holder.Available > 0);
         using var check = new HttpClient();
 
@@ -123,15 +123,15 @@ public sealed class NodeProgramTests
         // The node requests the body once it processes the request.
         using var busy = new TcpClient(address.Host, address.Port);
         await busy.GetStream().WriteAsync("POST /topics/t HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\nContent-Type: application/json\r\nContent-Length: 9\r\n\r\n"u8.ToArray());
-        using var answer = new StreamReader(busy.GetStream());
-        Assert.Equal("HTTP/1.1 100 Continue", await answer.ReadLineAsync(patience.Token));
+        using var response = new StreamReader(busy.GetStream());
+        Assert.Equal("HTTP/1.1 100 Continue", await response.ReadLineAsync(timeout.Token));
         Assert.False(await IsToldAsync());
 
         async Task<bool> IsToldAsync()
         {
             try
             {
-                return (await check.GetStringAsync(address, patience.Token)).Length > 0;
+                return (await check.GetStringAsync(address, timeout.Token)).Length > 0;
             }
             catch (HttpRequestException)
             {
@@ -169,7 +169,7 @@ public sealed class NodeProgramTests
     [Theory]
     [InlineData("include \"gone.hocon\"", "gone.hocon")]
     [InlineData("include \"self.hocon\"", "include")]
-    public async Task An_include_that_cannot_be_read_is_said_in_one_line(string text, string expected)
+    public async Task An_unreadable_include_is_reported_in_one_line(string text, string expected)
     {
         using var folder = new Folder();
         await File.WriteAllTextAsync(Path.Combine(folder.Path, "self.hocon"), text);
@@ -183,7 +183,7 @@ public sealed class NodeProgramTests
     }
 
     [Fact]
-    public async Task A_port_in_use_is_said_in_one_line()
+    public async Task A_port_in_use_is_reported_in_one_line()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
@@ -198,7 +198,7 @@ public sealed class NodeProgramTests
     }
 
     [Fact]
-    public async Task An_HTTP_port_in_use_is_said_in_one_line_also_by_a_node_that_would_wait_for_its_cluster()
+    public async Task An_HTTP_port_in_use_is_reported_in_one_line_before_the_node_waits_for_its_cluster()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
@@ -214,7 +214,7 @@ public sealed class NodeProgramTests
     }
 
     [Fact]
-    public async Task An_Akka_port_in_use_is_said_in_one_line()
+    public async Task An_Akka_port_in_use_is_reported_in_one_line()
     {
         using var taken = new TcpListener(IPAddress.Loopback, 0);
         taken.Start();
@@ -229,7 +229,7 @@ public sealed class NodeProgramTests
     }
 
     [Fact]
-    public async Task A_data_folder_in_use_is_said_in_one_line()
+    public async Task A_data_folder_in_use_is_reported_in_one_line()
     {
         using var first = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "-1");
         await first.ReadyAsync();
@@ -248,7 +248,7 @@ public sealed class NodeProgramTests
     [InlineData("broker.log.segment-bytes = 5g", "above the limit of 1g")]
     [InlineData("broker.log.flush-policy = sometimes", "os, interval, before-ack")]
     [InlineData("# one\nbroker.kafka.port = http", "bad.hocon line 2: broker.kafka.port = http is not a whole number")]
-    public async Task A_bad_setting_is_said_in_one_line(string text, string expected)
+    public async Task A_bad_setting_is_reported_in_one_line(string text, string expected)
     {
         using var folder = new Folder();
         await File.WriteAllTextAsync(Path.Combine(folder.Path, "bad.hocon"), text);

@@ -44,7 +44,7 @@ public sealed class StandardNamesTests
     }
 
     [Fact]
-    public void Server_properties_are_answered_with_equivalents_and_without_their_values()
+    public void Server_properties_are_refused_with_equivalents_and_without_their_values()
     {
         var message = ErrorOf("""
             # Kafka
@@ -91,7 +91,7 @@ public sealed class StandardNamesTests
     }
 
     [Fact]
-    public void A_Java_client_file_is_answered_with_the_properties_to_use()
+    public void Java_client_file_is_refused_with_the_properties_to_use()
     {
         using var folder = new TemporaryFolder();
         var file = Path.Combine(folder.Path, "client.properties");

@@ -16,7 +16,7 @@ public sealed class TraceExportTests
     private const string High = "7fffffffffffff7f7fffffffffffff7f";
 
     [Fact]
-    public async Task A_node_sends_the_spans_of_its_share_of_the_traces_by_grpc_and_says_when_nobody_takes_them()
+    public async Task A_node_exports_sampled_spans_by_grpc_and_reports_an_unreachable_collector()
     {
         await using var receiver = await OtlpReceiver.StartAsync(isGrpc: true);
         using var node = NodeProcess.Start(
@@ -33,11 +33,11 @@ public sealed class TraceExportTests
 
         await receiver.DisposeAsync();
         await client.ConsumeAsync("orders", 0);
-        await node.SaidAsync("Spans are lost: 127.0.0.1");
+        await node.AwaitLineAsync("Spans are lost: 127.0.0.1");
     }
 
     [Fact]
-    public async Task Spans_go_by_http_too_and_the_last_ones_when_the_node_ends()
+    public async Task Spans_are_exported_by_http_too_and_flushed_at_shutdown()
     {
         await using var receiver = await OtlpReceiver.StartAsync(isGrpc: false);
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = [$"broker.traces.endpoint={receiver.Address}", "broker.traces.protocol=http"] });
@@ -55,7 +55,7 @@ public sealed class TraceExportTests
     [InlineData("sample-ratio = 10", "is not a number from 0 to 1")]
     [InlineData("sample-ratio = NaN", "is not a number from 0 to 1")]
     [InlineData("protocol = json", "grpc")]
-    public void What_cannot_be_used_is_named(string setting, string message)
+    public void Invalid_settings_are_named(string setting, string message)
     {
         var config = ConfigurationFactory.ParseString($"broker.traces {{ endpoint = \"http://127.0.0.1:4317\", protocol = grpc, sample-ratio = 1, {setting} }}");
 

@@ -4,7 +4,7 @@ public sealed class EpochHistoryTests
 {
     // epochs:   1 1 1 4 4 5 5 6 6 6
     // offsets:  0 1 2 3 4 5 6 7 8 9
-    private static EpochHistory Figure7() => new([new(1, 0), new(4, 3), new(5, 5), new(6, 7)]);
+    private static EpochHistory Metric7() => new([new(1, 0), new(4, 3), new(5, 5), new(6, 7)]);
 
     [Theory]
     [InlineData(0, 1)]
@@ -13,10 +13,10 @@ public sealed class EpochHistoryTests
     [InlineData(9, 6)]
     [InlineData(100, 6)]
     public void The_epoch_of_a_record_is_that_of_the_last_start_before_it(long offset, int epoch) =>
-        Assert.Equal(epoch, Figure7().EpochAt(offset));
+        Assert.Equal(epoch, Metric7().EpochAt(offset));
 
     [Fact]
-    public void There_is_no_record_before_offset_0() => Assert.Equal(EpochHistory.None, Figure7().EpochBefore(0));
+    public void There_is_no_record_before_offset_0() => Assert.Equal(EpochHistory.None, Metric7().EpochBefore(0));
 
     [Theory]
     [InlineData(6, 10, 6, 10)]
@@ -27,13 +27,13 @@ public sealed class EpochHistoryTests
     [InlineData(6, 6, 5, 6)]
     [InlineData(4, 4, 4, 4)]
     [InlineData(2, 4, 1, 3)]
-    public void The_end_of_an_epoch_is_where_the_next_one_starts_or_the_records_looked_at_end(int epoch, long end, int expected, long expectedEnd) =>
-        Assert.Equal(new EpochEnd(expected, expectedEnd), Figure7().EndOf(epoch, end));
+    public void Epoch_ends_where_the_next_one_starts_or_at_the_given_limit(int epoch, long end, int expected, long expectedEnd) =>
+        Assert.Equal(new EpochEnd(expected, expectedEnd), Metric7().EndOf(epoch, end));
 
     [Fact]
     public void Truncation_forgets_epochs_that_have_no_record_left()
     {
-        var history = Figure7();
+        var history = Metric7();
 
         history.TruncateTo(5);
 
@@ -45,7 +45,7 @@ public sealed class EpochHistoryTests
     [Fact]
     public void A_moved_start_keeps_the_epoch_of_the_record_before_it()
     {
-        var history = Figure7();
+        var history = Metric7();
 
         history.DropBefore(5);
 
@@ -56,7 +56,7 @@ public sealed class EpochHistoryTests
     [Fact]
     public void Records_of_the_last_epoch_add_no_entry()
     {
-        var history = Figure7();
+        var history = Metric7();
 
         history.Append(6, 10);
 
@@ -64,7 +64,7 @@ public sealed class EpochHistoryTests
     }
 
     [Fact]
-    public void An_epoch_that_goes_back_is_a_bug() => Assert.Throws<InvariantException>(() => Figure7().Append(5, 10));
+    public void Decreasing_epoch_violates_an_invariant() => Assert.Throws<InvariantException>(() => Metric7().Append(5, 10));
 
     [Fact]
     public void A_history_out_of_order_is_refused() =>
@@ -72,7 +72,7 @@ public sealed class EpochHistoryTests
 
     /// <summary>Each round trip skips at least one epoch, so the search ends quickly.</summary>
     [Fact]
-    public void Two_logs_find_where_they_part()
+    public void Epoch_histories_find_where_two_logs_diverge()
     {
         var random = new Random(1);
         for (var i = 0; i < 2_000; i++)
@@ -81,7 +81,7 @@ public sealed class EpochHistoryTests
             var (left, right) = (Log(random, common, i), Log(random, common, i));
             var agreed = Agree(left, right, out var rounds);
 
-            Assert.Equal(EndOfSame(left, right), agreed);
+            Assert.Equal(MatchingEnd(left, right), agreed);
             Assert.InRange(rounds, 0, 12);
         }
     }
@@ -104,7 +104,7 @@ public sealed class EpochHistoryTests
     }
 
     /// <summary>The end of the common prefix, assuming that an epoch and an offset identify a record.</summary>
-    private static long EndOfSame(int[] left, int[] right)
+    private static long MatchingEnd(int[] left, int[] right)
     {
         var end = Math.Min(left.Length, right.Length);
         while (end > 0 && left[end - 1] != right[end - 1]) end--;

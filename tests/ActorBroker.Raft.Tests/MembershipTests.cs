@@ -28,7 +28,7 @@ public sealed class MembershipTests
     [InlineData(ChangeKind.Promote, 4, ChangeOutcome.UnknownReplica)]
     [InlineData(ChangeKind.Demote, 3, ChangeOutcome.UnknownReplica)]
     [InlineData(ChangeKind.Remove, 4, ChangeOutcome.UnknownReplica)]
-    public void A_change_that_does_not_fit_is_refused(ChangeKind kind, int replica, ChangeOutcome expected)
+    public void Invalid_change_is_rejected(ChangeKind kind, int replica, ChangeOutcome expected)
     {
         Assert.Null(Group.With(new MembershipChange(kind, new ReplicaId(replica)), out var outcome));
         Assert.Equal(expected, outcome);
@@ -37,7 +37,7 @@ public sealed class MembershipTests
     [Theory]
     [InlineData(ChangeKind.Demote)]
     [InlineData(ChangeKind.Remove)]
-    public void The_last_voter_stays(ChangeKind kind)
+    public void Last_voter_cannot_be_demoted_or_removed(ChangeKind kind)
     {
         Assert.Null(new Membership([One], [Two]).With(new MembershipChange(kind, One), out var outcome));
         Assert.Equal(ChangeOutcome.LastVoter, outcome);
@@ -51,7 +51,7 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public void Equal_are_groups_of_the_same_replicas_in_any_order()
+    public void Memberships_with_the_same_replicas_are_equal_in_any_order()
     {
         Assert.Equal(new Membership([Two, One], [Three]), Group);
         Assert.Equal(new Membership([Two, One], [Three]).GetHashCode(), Group.GetHashCode());

@@ -8,7 +8,7 @@ public sealed class PowerLossTests
     private static readonly LogState AfterPowerCut = new(0, 3, [new(1, 0)], MayLackTail: true);
 
     [Fact]
-    public void Who_lost_power_remembers_it_until_it_has_caught_up()
+    public void Replica_persists_a_power_loss_until_it_has_caught_up()
     {
         var core = Core(Two, HardState.New(Group) with { Epoch = 1 }, AfterPowerCut);
         var first = Step(core, Append(epoch: 1, from: 3, prevEpoch: 1, end: 4, entriesEpoch: 1));
@@ -26,7 +26,7 @@ public sealed class PowerLossTests
     }
 
     [Fact]
-    public void Who_lost_power_again_has_not_caught_up()
+    public void Catch_up_from_before_the_latest_power_loss_is_ignored()
     {
         var core = Core(Two, HardState.New(Group) with { Epoch = 1, Power = new PowerLoss(1, false, 0) }, AfterPowerCut);
 
@@ -36,7 +36,7 @@ public sealed class PowerLossTests
     }
 
     [Fact]
-    public void The_vote_of_who_lost_power_counts_only_with_all_others()
+    public void Vote_after_a_power_loss_counts_only_if_all_voters_agree()
     {
         var core = Core(One);
         while (core.Role != RaftRole.PreCandidate) Tick(core, 1);
@@ -55,7 +55,7 @@ public sealed class PowerLossTests
     }
 
     [Fact]
-    public void What_a_follower_acknowledged_before_it_lost_power_does_not_count_any_more()
+    public void Leader_discards_acknowledgements_from_before_a_power_loss()
     {
         var core = Leader(new RaftOptions());
         core.Propose(5);
@@ -80,7 +80,7 @@ public sealed class PowerLossTests
     }
 
     [Fact]
-    public void What_is_lost_for_good_is_no_longer_committed_anywhere()
+    public void Follower_truncates_committed_records_that_the_majority_lost()
     {
         var core = Core(Two, HardState.New(Group) with { Epoch = 1, CommitHint = 3 }, new LogState(0, 3, [new(1, 0)]));
         var next = Append(epoch: 2, from: 1, prevEpoch: 1, end: 2, entriesEpoch: 2) with { LossEpoch = 2 };
@@ -93,7 +93,7 @@ public sealed class PowerLossTests
     }
 
     [Fact]
-    public void A_record_that_brings_a_membership_is_told_from_others_since_it_must_not_be_lost()
+    public void Append_with_a_membership_is_flagged_for_flushing()
     {
         var core = Core(Two);
         var membership = new MembershipAt(1, 1, new Membership([One, Two]));
@@ -104,7 +104,7 @@ public sealed class PowerLossTests
     }
 
     [Fact]
-    public void Who_lost_power_does_not_lead_on()
+    public void Sole_voter_cannot_resume_leading_after_a_power_loss()
     {
         var alone = HardState.Appointed(new Membership([One]), 1, One);
 

@@ -16,9 +16,9 @@ public sealed class QuorumTests
     [InlineData(new long[] { 7, 3, 5 }, 5)]
     [InlineData(new long[] { 7, 3, 5, 9 }, 5)]
     [InlineData(new long[] { 7, 3, 5, 9, 1 }, 5)]
-    public void A_majority_has_reached_the_value_in_the_middle_or_the_one_below_it(long[] ends, long reached) =>
+    public void Majority_has_reached_the_lower_median(long[] ends, long reached) =>
         Assert.Equal(reached, Quorum.Reached(ends));
 
     [Fact]
-    public void More_than_a_majority_may_be_asked_for() => Assert.Equal(3, Quorum.ReachedBy(new long[] { 7, 3, 5 }, 3));
+    public void Quorum_can_be_larger_than_a_majority() => Assert.Equal(3, Quorum.ReachedBy(new long[] { 7, 3, 5 }, 3));
 }

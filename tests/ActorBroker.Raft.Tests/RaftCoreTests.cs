@@ -19,7 +19,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void Who_voted_does_not_vote_for_another_in_this_epoch_after_a_restart()
+    public void Restarted_replica_does_not_vote_twice_in_an_epoch()
     {
         var core = Core(Two, stored: HardState.New(Group) with { Epoch = 1, Vote = One });
         Tick(core, 10);
@@ -29,7 +29,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void Who_has_just_started_votes_for_nobody()
+    public void Restarted_replica_grants_no_vote_within_the_election_timeout()
     {
         var core = Core(Two, stored: HardState.New(Group) with { Epoch = 1 });
         Tick(core, 9);
@@ -49,7 +49,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void Messages_to_an_earlier_incarnation_are_not_for_this_one()
+    public void Messages_to_an_earlier_incarnation_are_ignored()
     {
         var core = Core(Two with { Incarnation = 1 });
 
@@ -75,7 +75,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void A_request_that_was_overtaken_cuts_nothing_off()
+    public void Reordered_append_does_not_truncate_the_log()
     {
         var core = Core(Two);
         Step(core, Append(epoch: 1, from: 0, prevEpoch: EpochHistory.None, end: 3, entriesEpoch: 1));
@@ -88,7 +88,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void A_request_from_before_the_logs_start_cuts_nothing_off()
+    public void Append_from_before_the_log_start_does_not_truncate_the_log()
     {
         var core = Core(Two, log: new LogState(10, 14, [new(2, 8)]), stored: HardState.New(Group) with { Epoch = 3, CommitHint = 12 });
 
@@ -110,7 +110,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void A_membership_is_durable_before_the_record_that_brings_it_and_goes_with_it()
+    public void Membership_is_persisted_before_its_record_and_truncated_with_it()
     {
         var core = Core(Two);
         var next = new MembershipAt(0, 1, new Membership([One, Two]));
@@ -137,7 +137,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void What_the_recovered_log_does_not_confirm_is_forgotten_for_good()
+    public void Membership_missing_from_the_recovered_log_is_durably_discarded()
     {
         var stored = HardState.New(Group);
         stored = stored with { Epoch = 2, Memberships = stored.Memberships.Add(new MembershipAt(3, 2, new Membership([Two]))) };
@@ -149,7 +149,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void Who_holds_what_it_is_told_to_start_over_from_keeps_its_log()
+    public void Install_request_keeps_a_log_that_already_matches()
     {
         var core = Core(Two, log: new LogState(0, 12, [new(1, 0), new(2, 9)]), stored: HardState.New(Group) with { Epoch = 2 });
 
@@ -161,7 +161,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void A_crash_while_starting_over_leaves_the_old_log_or_the_new_one()
+    public void Crash_during_a_log_reset_leaves_the_old_log_or_the_new_one()
     {
         var core = Core(Two, log: new LogState(0, 4, [new(1, 0)]), stored: HardState.New(Group) with { Epoch = 1 });
         var there = new MembershipAt(7, 2, new Membership([One, Two]));
@@ -182,14 +182,14 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void While_it_starts_over_a_replica_answers_and_takes_nothing()
+    public void Replica_responds_but_appends_nothing_during_a_log_reset()
     {
         var core = Core(Two);
         Step(core, new InstallRequest(One, Two, 1, 10, [new(1, 0)], MembershipAt.Initial(Group), 0));
 
-        var answer = Sent<AppendResponse>(Step(core, Append(epoch: 1, from: 10, prevEpoch: 1, end: 12, entriesEpoch: 1)));
+        var response = Sent<AppendResponse>(Step(core, Append(epoch: 1, from: 10, prevEpoch: 1, end: 12, entriesEpoch: 1)));
 
-        Assert.Equal(AppendOutcome.StartingOver, answer.Outcome);
+        Assert.Equal(AppendOutcome.StartingOver, response.Outcome);
         Assert.Equal(0, core.LogEnd);
     }
 
@@ -205,9 +205,9 @@ public sealed class RaftCoreTests
 
         core.Announce();
 
-        var told = Drain(core).OfType<Send>().Select(send => (AppendRequest)send.Message).ToArray();
-        Assert.Equal([Two, Three], told.Select(request => request.To).Order());
-        Assert.All(told, request => Assert.Equal(core.Commit, request.Commit));
+        var sent = Drain(core).OfType<Send>().Select(send => (AppendRequest)send.Message).ToArray();
+        Assert.Equal([Two, Three], sent.Select(request => request.To).Order());
+        Assert.All(sent, request => Assert.Equal(core.Commit, request.Commit));
         Assert.Equal(core.LogEnd, core.Commit);
 
         var follower = Core(Two);
@@ -216,7 +216,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void Records_flow_within_the_window()
+    public void Appends_in_flight_are_limited_by_the_window()
     {
         var core = Leader(new RaftOptions { AppendsInFlightMax = 2 });
         Acknowledge(core, Two, 0);
@@ -235,7 +235,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void A_read_is_not_taken_beyond_an_epoch()
+    public void Read_does_not_cross_an_epoch_boundary()
     {
         var core = Leader(new RaftOptions(), new LogState(0, 4, [new(1, 0), new(2, 3)]));
         Acknowledge(core, Two, 0, requested: 4);
@@ -248,7 +248,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void A_read_that_found_nothing_is_tried_again_with_the_next_answer()
+    public void Empty_read_is_retried_on_the_next_response()
     {
         var core = Leader(new RaftOptions());
         Acknowledge(core, Two, 0);
@@ -261,7 +261,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void What_was_read_for_an_earlier_leadership_is_not_sent()
+    public void Entries_read_in_an_earlier_leadership_are_not_sent()
     {
         var core = Leader(new RaftOptions());
         Acknowledge(core, Two, 0);
@@ -284,7 +284,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void A_replica_that_could_not_start_over_is_asked_again()
+    public void Failed_log_reset_is_retried()
     {
         var core = Core(Two);
         var install = new InstallRequest(One, Two, 1, 10, [new(1, 0)], MembershipAt.Initial(Group), 0);
@@ -297,7 +297,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void A_leader_needs_its_own_disk_like_any_other()
+    public void Leader_counts_itself_only_for_durable_entries()
     {
         var core = Leader(new RaftOptions());
         core.Propose(2);
@@ -321,7 +321,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void A_lease_counts_from_when_a_heartbeat_was_sent_that_a_majority_answered()
+    public void Lease_starts_when_the_acknowledged_heartbeat_was_sent()
     {
         var core = Leader(new RaftOptions());
         Assert.Equal(0, core.LeaseTicks);
@@ -344,7 +344,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void A_leader_has_led_since_a_mark_when_a_majority_answered_what_it_sent_later()
+    public void Leadership_is_confirmed_only_by_responses_to_requests_after_the_mark()
     {
         var core = Leader(new RaftOptions());
         var mark = core.MarkLeadership();
@@ -360,7 +360,7 @@ public sealed class RaftCoreTests
 
     /// <summary>The normal heartbeat queues behind the records in flight, which may take longer than the follower's election timeout.</summary>
     [Fact]
-    public void A_follower_that_is_sent_records_hears_from_its_leader_ahead_of_them()
+    public void Extra_heartbeat_may_overtake_records_in_flight()
     {
         var core = Leader(new RaftOptions());
         Acknowledge(core, Two, 0);
@@ -377,7 +377,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void After_an_orderly_end_the_next_leader_knows_the_commit_and_needs_no_record_of_its_own()
+    public void Leader_needs_no_no_op_after_a_clean_shutdown()
     {
         var core = Leader(new RaftOptions());
         core.Propose(3);
@@ -394,7 +394,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void Only_an_untouched_replica_that_voted_for_itself_leads_on()
+    public void Only_a_new_core_that_voted_for_itself_may_lead_without_an_election()
     {
         var appointed = HardState.Appointed(Group, 4, One);
         var leader = Core(One, appointed);
@@ -412,7 +412,7 @@ public sealed class RaftCoreTests
 
     /// <summary>A response may echo a tick from before the restart.</summary>
     [Fact]
-    public void Answers_give_no_lease_to_a_leader_that_was_restarted_in_its_epoch()
+    public void Responses_give_no_lease_to_a_leader_restarted_in_its_epoch()
     {
         var alone = new Membership([One], [Two]);
         var core = Core(One, HardState.Appointed(alone, 1, One), new LogState(0, 2, [new(1, 0)]));
@@ -430,7 +430,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void A_stopped_replica_does_nothing_any_more()
+    public void Stopped_replica_ignores_all_input()
     {
         var core = Core(Two, log: new LogState(0, 3, [new(1, 0)]), stored: HardState.New(Group) with { Epoch = 1, CommitHint = 3 });
 
@@ -445,7 +445,7 @@ public sealed class RaftCoreTests
     }
 
     [Fact]
-    public void The_effects_of_one_input_come_before_the_next_input()
+    public void Effects_must_be_drained_before_the_next_input()
     {
         var core = Core(One);
         core.Step(Heartbeat(epoch: 1, to: One, from: Two));

@@ -3,7 +3,7 @@ namespace ActorBroker.Raft.Tests;
 public sealed class RaftOptionsTests
 {
     [Fact]
-    public void The_defaults_fit_each_other() => new RaftOptions().Verify();
+    public void Defaults_are_valid() => new RaftOptions().Verify();
 
     public static TheoryData<RaftOptions, string> Unfit => new()
     {
@@ -18,6 +18,6 @@ public sealed class RaftOptionsTests
 
     [Theory]
     [MemberData(nameof(Unfit))]
-    public void Options_that_do_not_fit_are_refused_with_the_rule(RaftOptions options, string rule) =>
+    public void Invalid_options_are_rejected_with_the_rule(RaftOptions options, string rule) =>
         Assert.Contains(rule, Assert.Throws<ArgumentException>(options.Verify).Message, StringComparison.Ordinal);
 }

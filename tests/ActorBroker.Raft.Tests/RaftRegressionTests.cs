@@ -7,7 +7,7 @@ public sealed class RaftRegressionTests
 {
     /// <summary>The bug: the leader considered the follower's read to be in progress forever.</summary>
     [Fact]
-    public void A_read_for_a_follower_that_turned_out_to_have_more_is_followed_by_the_next_one()
+    public void Read_made_obsolete_by_an_acknowledgement_starts_the_next_read()
     {
         var core = Leader(new RaftOptions());
         Acknowledge(core, Two, 0);
@@ -22,7 +22,7 @@ public sealed class RaftRegressionTests
 
     /// <summary>The bug: the others finished the reassignment without the learner, which then assumed that it had been removed.</summary>
     [Fact]
-    public void A_learner_is_not_promoted_before_it_knows_that_it_is_one()
+    public void Learner_is_not_promoted_before_it_has_its_membership_entry()
     {
         var (core, four) = (Leader(new RaftOptions()), new ReplicaId(4));
         core.Propose(3);
@@ -47,29 +47,29 @@ public sealed class RaftRegressionTests
     }
 
     [Fact]
-    public void A_follower_whose_records_are_of_an_earlier_epoch_names_the_end_of_the_request_as_the_latest_point()
+    public void Divergence_hint_does_not_exceed_the_offset_of_the_request()
     {
         var core = Core(Two, HardState.New(Group) with { Epoch = 1 }, new LogState(0, 5, [new(1, 0)]));
 
-        var answer = Sent<AppendResponse>(Step(core, Append(epoch: 3, from: 4, prevEpoch: 2, end: 6, entriesEpoch: 3)));
+        var response = Sent<AppendResponse>(Step(core, Append(epoch: 3, from: 4, prevEpoch: 2, end: 6, entriesEpoch: 3)));
 
-        Assert.Equal((AppendOutcome.Diverged, 4, 1), (answer.Outcome, answer.EndOffset, answer.HintEpoch));
+        Assert.Equal((AppendOutcome.Diverged, 4, 1), (response.Outcome, response.EndOffset, response.HintEpoch));
     }
 
     /// <summary>The bug: the sender had restarted and was leader again, so the old tick would have produced a lease.</summary>
     [Fact]
-    public void The_refusal_of_an_old_epoch_brings_back_no_tick()
+    public void Rejection_of_a_stale_epoch_does_not_echo_the_tick()
     {
         var core = Core(Two, HardState.New(Group) with { Epoch = 5 });
 
-        var answer = Sent<AppendResponse>(Step(core, Heartbeat(epoch: 4) with { SentAt = 77 }));
+        var response = Sent<AppendResponse>(Step(core, Heartbeat(epoch: 4) with { SentAt = 77 }));
 
-        Assert.Equal((AppendOutcome.OldEpoch, 5, -1), (answer.Outcome, answer.Epoch, answer.SentAt));
+        Assert.Equal((AppendOutcome.OldEpoch, 5, -1), (response.Outcome, response.Epoch, response.SentAt));
     }
 
     /// <summary>The bug: no leader was elected, because the pre-vote of a voter one epoch behind was discarded as stale.</summary>
     [Fact]
-    public void A_voter_of_an_earlier_epoch_may_say_yes_to_a_pre_vote()
+    public void Voter_in_an_earlier_epoch_may_grant_a_pre_vote()
     {
         var core = Core(One, HardState.New(Group) with { Epoch = 7 });
         while (core.Role != RaftRole.PreCandidate) Tick(core, 1);
@@ -81,7 +81,7 @@ public sealed class RaftRegressionTests
 
     /// <summary>The bug: after a restart, it took over from a departing leader that still had a lease.</summary>
     [Fact]
-    public void A_sole_voter_that_was_left_over_waits_like_any_other()
+    public void Sole_voter_after_a_membership_change_waits_for_the_election_timeout()
     {
         var stored = HardState.New(new Membership([One, Two]));
         stored = stored with { Epoch = 1, Memberships = stored.Memberships.Add(new MembershipAt(1, 1, new Membership([Two]))) };
@@ -96,7 +96,7 @@ public sealed class RaftRegressionTests
 
     /// <summary>The epoch history no longer covers the offsets in the response.</summary>
     [Fact]
-    public void An_answer_about_records_that_were_deleted_meanwhile_lets_the_follower_start_over()
+    public void Divergence_before_the_log_start_makes_the_follower_reset_its_log()
     {
         var core = Leader(new RaftOptions(), new LogState(0, 8, [new(1, 0), new(2, 3), new(3, 5)]));
         Step(core, new AppendResponse(Two, One, core.Epoch, AppendOutcome.Diverged, 8, 5, 2, 0));

@@ -13,15 +13,15 @@ public sealed class TranscriptTests
 
     [Theory]
     [MemberData(nameof(All))]
-    public void A_transcript_happens_as_written(string name)
+    public void Script_produces_its_recorded_trace(string name)
     {
         var path = Path.Combine(Folder(), name + ".txt");
         var written = File.ReadAllText(path);
 
-        var happened = Play(written);
+        var actual = Play(written);
 
-        if (Environment.GetEnvironmentVariable("RAFT_TRANSCRIPTS") == "write") File.WriteAllText(path, happened);
-        else Assert.Equal(written, happened);
+        if (Environment.GetEnvironmentVariable("RAFT_TRANSCRIPTS") == "write") File.WriteAllText(path, actual);
+        else Assert.Equal(written, actual);
     }
 
     internal static string PlayFile(string name, HarnessFault fault) =>
@@ -34,14 +34,14 @@ public sealed class TranscriptTests
         foreach (var block in transcript.TrimEnd('\n').Split("\n\n"))
         {
             var commands = block.Split('\n').TakeWhile(line => line != Rule).ToArray();
-            var happened = new List<string>();
+            var actual = new List<string>();
             foreach (var command in commands)
             {
                 text.Append(command).Append('\n');
-                if (!command.StartsWith('#') && !world.IsBroken) happened.AddRange(world.Run(command));
+                if (!command.StartsWith('#') && !world.IsBroken) actual.AddRange(world.Run(command));
             }
 
-            if (happened.Count > 0) text.Append(Rule).Append('\n').AppendJoin('\n', happened).Append('\n');
+            if (actual.Count > 0) text.Append(Rule).Append('\n').AppendJoin('\n', actual).Append('\n');
             text.Append('\n');
         }
 

@@ -27,7 +27,7 @@ internal static class Program
                       ForgottenPositions or ForgottenDelays
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(5);
     private static readonly string[] Options = ["--seed", "--nodes", "--minutes", "--runs", "--seconds", "--trace", "--lie", "--scenario"];
 
     /// <summary>The scenarios beside <c>faults</c> and <c>tiered</c>.</summary>
@@ -93,17 +93,17 @@ internal static class Program
     {
         var (first, nodes) = (Number(words, "--seed", 1), Number(words, "--nodes", 3));
         var length = TimeSpan.FromMinutes(double.Parse(words.GetValueOrDefault("--minutes", "1"), CultureInfo.InvariantCulture));
-        var lie = Enum.Parse<Lie>(words.GetValueOrDefault("--lie", nameof(Lie.None)), ignoreCase: true);
+        var bug = Enum.Parse<InjectedBug>(words.GetValueOrDefault("--lie", nameof(InjectedBug.None)), ignoreCase: true);
         var found = 0;
         var (began, seconds) = (TimeProvider.System.GetTimestamp(), Number(words, "--seconds", int.MaxValue));
-        for (var seed = first; seed < first + Number(words, "--runs", 1) && (lie == Lie.None || found == 0) && TimeProvider.System.GetElapsedTime(began).TotalSeconds < seconds; seed++)
+        for (var seed = first; seed < first + Number(words, "--runs", 1) && (bug == InjectedBug.None || found == 0) && TimeProvider.System.GetElapsedTime(began).TotalSeconds < seconds; seed++)
         {
             using var trace = new Trace(words.GetValueOrDefault("--trace"));
             var run = Scenarios.TryGetValue(words.GetValueOrDefault("--scenario", "faults"), out var create)
                 ? create(seed, nodes, trace)
-                : new Life(seed, nodes, length, lie, trace) { IsTiered = words.GetValueOrDefault("--scenario") == "tiered" };
-            run.Run(Patience + (length * 5));
-            Console.WriteLine(lie == Lie.None ? $"{run}" : $"{lie} on {nodes}, {run}");
+                : new SimulationRun(seed, nodes, length, bug, trace) { IsTiered = words.GetValueOrDefault("--scenario") == "tiered" };
+            run.Run(TimeLimit + (length * 5));
+            Console.WriteLine(bug == InjectedBug.None ? $"{run}" : $"{bug} on {nodes}, {run}");
             foreach (var problem in run.Problems.Take(ProblemsShown))
             {
                 Console.WriteLine($"  {problem}");

@@ -16,12 +16,12 @@ public sealed class SimulationTests(ITestOutputHelper output)
     ];
 
     /// <summary>Each injected fault, with the first seed that shows it: a change of the code can make that a later one.</summary>
-    private static readonly (Lie Lie, int Nodes, int FirstSeed)[] Lies =
+    private static readonly (InjectedBug Lie, int Nodes, int FirstSeed)[] InjectedBugs =
     [
-        (Lie.UnflushedRecords, 1, 2), (Lie.UnflushedRecords, 3, 3), (Lie.UnflushedVotes, 3, 4), (Lie.ForgottenEpochs, 3, 1),
-        (Lie.CutLogs, 3, 1), (Lie.EarlyAcknowledgements, 3, 1), (Lie.StaleLeaders, 3, 11), (Lie.EarlyTombstones, 3, 5),
-        (Lie.ForgottenCommits, 3, 1), (Lie.DirtyReads, 3, 1), (Lie.UnstableEnds, 3, 2), (Lie.EarlyRevocations, 3, 1),
-        (Lie.ForgottenPositions, 3, 1), (Lie.ForgottenDelays, 1, 1),
+        (InjectedBug.UnflushedRecords, 1, 2), (InjectedBug.UnflushedRecords, 3, 3), (InjectedBug.UnflushedVotes, 3, 4), (InjectedBug.ForgottenEpochs, 3, 1),
+        (InjectedBug.CutLogs, 3, 1), (InjectedBug.EarlyAcknowledgements, 3, 1), (InjectedBug.StaleLeaders, 3, 11), (InjectedBug.EarlyTombstones, 3, 5),
+        (InjectedBug.ForgottenCommits, 3, 1), (InjectedBug.DirtyReads, 3, 1), (InjectedBug.UnstableEnds, 3, 2), (InjectedBug.EarlyRevocations, 3, 1),
+        (InjectedBug.ForgottenPositions, 3, 1), (InjectedBug.ForgottenDelays, 1, 1),
     ];
 
     [Fact]
@@ -57,11 +57,11 @@ public sealed class SimulationTests(ITestOutputHelper output)
     public async Task Each_injected_fault_is_found()
     {
         var (exitCode, lines) = await RunAsync(
-            [.. Lies.Select(each => $"--lie {each.Lie} --nodes {each.Nodes} --seed {each.FirstSeed} --minutes 0.5 --runs 100")]);
+            [.. InjectedBugs.Select(each => $"--lie {each.Lie} --nodes {each.Nodes} --seed {each.FirstSeed} --minutes 0.5 --runs 100")]);
 
         Assert.Equal(1, exitCode);
-        Assert.Equal(Enum.GetValues<Lie>().Except([Lie.None]), Lies.Select(each => each.Lie).Distinct());
-        Assert.All(Lies, each => Assert.Contains(
+        Assert.Equal(Enum.GetValues<InjectedBug>().Except([InjectedBug.None]), InjectedBugs.Select(each => each.Lie).Distinct());
+        Assert.All(InjectedBugs, each => Assert.Contains(
             lines, line => line.StartsWith($"{each.Lie} on {each.Nodes},", StringComparison.Ordinal) && !IsWithoutProblems(line)));
     }
 

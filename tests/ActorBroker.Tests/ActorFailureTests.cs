@@ -11,7 +11,7 @@ namespace ActorBroker.Tests;
 public sealed class ActorFailureTests
 {
     private const string Topic = "orders";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     /// <summary>The actors whose failure a node survives. Any other one must stop it.</summary>
     private static readonly string[] Survived =
@@ -46,7 +46,7 @@ public sealed class ActorFailureTests
             var actor = await FindAsync(node, kind);
             actor.Tell(Kill.Instance);
 
-            Assert.Equal(actor, (await actor.Ask<ActorIdentity>(new Identify(0), Patience)).Subject);
+            Assert.Equal(actor, (await actor.Ask<ActorIdentity>(new Identify(0), TimeLimit)).Subject);
             await node.UseNameAsync($"after-{kind.Replace('/', '.')}");
         }
 
@@ -65,7 +65,7 @@ public sealed class ActorFailureTests
             node.System.ActorSelection("/user/broker/janitor").Tell(Kill.Instance);
         }
 
-        await node.Ended.WaitAsync(Patience);
+        await node.Ended.WaitAsync(TimeLimit);
         Assert.Contains("/user/broker/janitor", node.Failure, StringComparison.Ordinal);
     }
 
@@ -76,7 +76,7 @@ public sealed class ActorFailureTests
 
         Akka.Persistence.Persistence.Instance.Apply(node.System).JournalFor("").Tell(new WritePassivatedStates(null!));
 
-        await node.Ended.WaitAsync(Patience);
+        await node.Ended.WaitAsync(TimeLimit);
         Assert.Contains("broker.journal failed", node.Failure, StringComparison.Ordinal);
     }
 
@@ -88,7 +88,7 @@ public sealed class ActorFailureTests
 
         actor.Tell(Kill.Instance);
 
-        await actor.WatchAsync().WaitAsync(Patience);
+        await actor.WatchAsync().WaitAsync(TimeLimit);
         Assert.Null(node.Failure);
     }
 
@@ -98,7 +98,7 @@ public sealed class ActorFailureTests
 
         actor.Tell(Kill.Instance);
 
-        await Eventually.TrueAsync(() => node.Node.Ended.IsCompleted, Patience, $"the node stops without {kind}");
+        await Eventually.TrueAsync(() => node.Node.Ended.IsCompleted, TimeLimit, $"the node stops without {kind}");
         Assert.True(node.Node.WasExpelled);
         Assert.StartsWith($"actor {actor.Path.ToStringWithoutAddress()} failed", node.Node.Failure, StringComparison.Ordinal);
         await node.Node.StopAsync();

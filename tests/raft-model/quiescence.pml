@@ -62,7 +62,7 @@ inline first_start(i) {
     fi
 }
 
-/* ---- Replication, FollowerDuties and Quietness ---- */
+/* ---- Replication, FollowerReplication and Quietness ---- */
 
 inline on_append(src, dst, sent_epoch, sent_end, is_last) {
     WHEN(sent_epoch >= r[dst].epoch)

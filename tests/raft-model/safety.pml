@@ -141,7 +141,7 @@ inline on_vote_granted() {
     END
 }
 
-/* ---- Replication and FollowerDuties ---- */
+/* ---- Replication and FollowerReplication ---- */
 
 inline send_append(src, dst, start, value) {
     send(AppendRequest, src, dst);

@@ -14,7 +14,7 @@ internal static class ClientSystem
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var config = ConfigurationFactory.ParseString($$"""
-            {{SmallSystem.Settings}}
+            {{AuxiliarySystem.Settings}}
             akka { loglevel = OFF, stdout-loglevel = OFF }
             {{ClientSettings.Path}} {
               contact-points = [{{string.Join(", ", options.ContactPoints.Select(address => $"\"{address}\""))}}]

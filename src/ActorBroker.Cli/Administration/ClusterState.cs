@@ -5,7 +5,7 @@ namespace ActorBroker.Cli.Administration;
 
 /// <summary>The cluster's metadata, gathered by several consecutive requests.</summary>
 /// <param name="Topics">Sorted by name, including internal topics.</param>
-internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<TopicDescription> Topics, IReadOnlyList<PartitionMove> Moves, IReadOnlySet<NodeId> Draining)
+internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<TopicDescription> Topics, IReadOnlyList<PartitionMove> Reassignments, IReadOnlySet<NodeId> Draining)
 {
     private const string LostTopicsSetting = "node.lost.topics";
 
@@ -38,7 +38,7 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
     {
         get
         {
-            var wanted = Moves.Where(move => move.From.IsEmpty && move.To.IsEmpty).Select(move => move.Partition).ToHashSet();
+            var wanted = Reassignments.Where(move => move.From.IsEmpty && move.To.IsEmpty).Select(move => move.Partition).ToHashSet();
             return Partitions.Where(each => wanted.Contains(new TopicPartition(each.Topic.Name, each.Partition.Number)) && UsableNodes.All(node => each.Partition.Replicas.Contains(node)));
         }
     }
@@ -46,10 +46,10 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
     /// <summary>The nodes that can receive partitions.</summary>
     public IEnumerable<NodeId> UsableNodes => Cluster.Nodes.Where(node => !node.IsFenced && !Draining.Contains(node.Id)).Select(node => node.Id);
 
-    public static Task<ClusterState> ReadAsync(BrokerAdmin admin, CancellationToken cancellationToken) => ReadAsync(admin, isPartEnough: false, cancellationToken);
+    public static Task<ClusterState> ReadAsync(BrokerAdmin admin, CancellationToken cancellationToken) => ReadAsync(admin, allowPartial: false, cancellationToken);
 
-    /// <param name="isPartEnough">Omits reassignments and draining nodes, instead of failing, if they cannot be read.</param>
-    public static async Task<ClusterState> ReadAsync(BrokerAdmin admin, bool isPartEnough, CancellationToken cancellationToken)
+    /// <param name="allowPartial">Omits reassignments and draining nodes, instead of failing, if they cannot be read.</param>
+    public static async Task<ClusterState> ReadAsync(BrokerAdmin admin, bool allowPartial, CancellationToken cancellationToken)
     {
         var topics = await admin.ListTopicsAsync(withInternal: true, ct: cancellationToken);
         var cluster = await admin.DescribeClusterAsync(ct: cancellationToken);
@@ -66,8 +66,8 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
                 .OrderBy(each => each.Node.Value).ToLookup(each => each.topic, each => each.Node),
         };
 
-        Task<T?> Optional<T>(Task<T> answer)
-            where T : class => isPartEnough ? answer.OrNothingAsync() : answer.IfServedAsync();
+        Task<T?> Optional<T>(Task<T> response)
+            where T : class => allowPartial ? response.OrNullAsync() : response.IfSupportedAsync();
     }
 
     /// <summary>online, draining or offline (known, but not reachable).</summary>
@@ -78,7 +78,7 @@ internal sealed record ClusterState(ClusterDescription Cluster, IReadOnlyList<To
     /// <summary>Counts the partitions that have a replica on one of the nodes, or whose Raft group has yet to remove one.</summary>
     public int CountOn(IReadOnlyCollection<NodeId> nodes) => Partitions
         .Where(each => each.Partition.Replicas.Any(nodes.Contains)).Select(each => new TopicPartition(each.Topic.Name, each.Partition.Number))
-        .Union(Moves.Where(move => move.From.Any(nodes.Contains)).Select(move => move.Partition)).Count();
+        .Union(Reassignments.Where(move => move.From.Any(nodes.Contains)).Select(move => move.Partition)).Count();
 
-    public PartitionMove? MoveOf(string topic, int partition) => Moves.FirstOrDefault(move => move.Partition == new TopicPartition(topic, partition));
+    public PartitionMove? ReassignmentOf(string topic, int partition) => Reassignments.FirstOrDefault(move => move.Partition == new TopicPartition(topic, partition));
 }

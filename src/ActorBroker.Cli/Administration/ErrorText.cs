@@ -11,31 +11,31 @@ internal static class ErrorText
     /// <summary>What went wrong, in one line that says what to do.</summary>
     public static string Of(Exception failure) => failure switch
     {
-        BrokerUnavailableException when failure.Message.Contains(BrokerUnavailableException.NotLetIn, StringComparison.Ordinal) => $"{Begin(failure.Message)}: see --client-config",
+        BrokerUnavailableException when failure.Message.Contains(BrokerUnavailableException.AuthenticationFailed, StringComparison.Ordinal) => $"{AsClause(failure.Message)}: see --client-config",
         BrokerUnavailableException when failure.Message.Contains(TlsSocket.NoTls, StringComparison.Ordinal) =>
-            $"{Begin(failure.Message)}: see security.protocol in --client-config, and ssl.ca.location, which names the CA of the broker's certificate",
-        BrokerUnavailableException when failure.Message.Contains(KafkaConnection.Wordless, StringComparison.Ordinal) => $"{Begin(failure.Message)}: for TLS, see --client-config",
+            $"{AsClause(failure.Message)}: see security.protocol in --client-config, and ssl.ca.location, which names the CA of the broker's certificate",
+        BrokerUnavailableException when failure.Message.Contains(KafkaConnection.ClosedWithoutResponse, StringComparison.Ordinal) => $"{AsClause(failure.Message)}: for TLS, see --client-config",
         BrokerUnavailableException when failure.Message.Contains(KafkaConnection.HandshakeTimedOut, StringComparison.Ordinal) =>
-            $"{Begin(failure.Message)}: if the broker is busy, raise --timeout; for TLS, see --client-config",
-        BrokerUnavailableException => $"{Begin(failure.Message)}: start the node, or name one that runs with --bootstrap HOST:PORT",
+            $"{AsClause(failure.Message)}: if the broker is busy, raise --timeout; for TLS, see --client-config",
+        BrokerUnavailableException => $"{AsClause(failure.Message)}: start the node, or name one that runs with --bootstrap HOST:PORT",
         BrokerTimeoutException { InnerException: BrokerException { Reason: KafkaConnection.Starting } } =>
-            $"{Begin(failure.Message)}. To authenticate, see --client-config. "
+            $"{AsClause(failure.Message)}. To authenticate, see --client-config. "
             + "Or the node is waiting for the other nodes of its cluster: "
             + "start them; if most are gone for good, see `actorbroker-node force-new-quorum`",
-        BrokerTimeoutException { InnerException: BrokerException last } when Refusal.Parse(last.Reason)?.Code == ErrorCode.NotController =>
-            $"{Begin(failure.Message)}. There is no metadata leader, which needs a majority of the nodes: "
+        BrokerTimeoutException { InnerException: BrokerException last } when KafkaErrors.Parse(last.Reason)?.Code == ErrorCode.NotController =>
+            $"{AsClause(failure.Message)}. There is no metadata leader, which needs a majority of the nodes: "
             + "start them; if they are gone for good, see `actorbroker-node force-new-quorum`",
         BrokerTimeoutException when failure.Message.Contains("no metadata leader", StringComparison.Ordinal) =>
-            $"{Begin(failure.Message)}. Start the missing nodes; if they are gone for good, see `actorbroker-node force-new-quorum`",
-        BrokerTimeoutException { InnerException: BrokerUnavailableException } => $"{Begin(failure.Message)}. Start the nodes",
-        BrokerTimeoutException => $"{Begin(failure.Message)}: raise --timeout, or look at the broker's log",
+            $"{AsClause(failure.Message)}. Start the missing nodes; if they are gone for good, see `actorbroker-node force-new-quorum`",
+        BrokerTimeoutException { InnerException: BrokerUnavailableException } => $"{AsClause(failure.Message)}. Start the nodes",
+        BrokerTimeoutException => $"{AsClause(failure.Message)}: raise --timeout, or look at the broker's log",
         BrokerException { Reason.Length: > 0 } refused =>
-            Begin(refused.Message.Replace(refused.Reason, OfReason(refused.Reason), StringComparison.Ordinal)) + AclHint(refused),
+            AsClause(refused.Message.Replace(refused.Reason, OfReason(refused.Reason), StringComparison.Ordinal)) + AclHint(refused),
         _ => failure.Message,
     };
 
     /// <param name="reason">See <see cref="BrokerException.Reason"/>.</param>
-    public static string OfReason(string reason) => Refusal.Parse(reason) is { } error ? Of(error.Code, error.Message) : reason;
+    public static string OfReason(string reason) => KafkaErrors.Parse(reason) is { } error ? Of(error.Code, error.Message) : reason;
 
     /// <summary>The broker's message, or a default one, followed by the error code's protocol name.</summary>
     public static string Of(ErrorCode error, string? detail = null)
@@ -50,12 +50,12 @@ internal static class ErrorText
 
     /// <summary>An ACL on the topics of connectors is not enough, and the protocol's error cannot say so.</summary>
     private static string AclHint(BrokerException refused) =>
-        refused.Error == SessionError.NotAllowed && refused.Message.Contains(OwnNames.ConnectPrefix, StringComparison.Ordinal)
+        refused.Error == SessionError.NotAllowed && refused.Message.Contains(InternalNames.ConnectPrefix, StringComparison.Ordinal)
             ? ". Connectors also need Alter on the cluster"
             : "";
 
     /// <summary>Turns a sentence of the client into a clause: lower-case first letter, no final period.</summary>
-    private static string Begin(string sentence) => $"{char.ToLowerInvariant(sentence[0])}{sentence.AsSpan(1).TrimEnd('.')}";
+    private static string AsClause(string sentence) => $"{char.ToLowerInvariant(sentence[0])}{sentence.AsSpan(1).TrimEnd('.')}";
 
     private static string? Sentence(ErrorCode error) => error switch
     {

@@ -26,9 +26,9 @@ internal sealed record StopSurvey(IReadOnlyList<StopObstacle> Obstacles, bool Ha
         }
 
         NodeId[] online = [.. state.Cluster.Nodes.Where(each => !each.IsFenced).Select(each => each.Id)];
-        var responses = await Task.WhenAll(online.Select(each => admin.ListTopicsOfAsync(each, NodeTimeout, ct).OrNothingAsync()));
+        var responses = await Task.WhenAll(online.Select(each => admin.ListTopicsOfAsync(each, NodeTimeout, ct).OrNullAsync()));
         var views = online.Zip(responses).Where(each => each.Second is not null).ToDictionary(each => each.First, each => each.Second!);
-        var quorum = await admin.DescribeQuorumAsync(NodeTimeout, ct).OrNothingAsync();
+        var quorum = await admin.DescribeQuorumAsync(NodeTimeout, ct).OrNullAsync();
         if (quorum is null)
         {
             return new([StopCheck.NoMetadataLeader], state.HasConfirmedIsrs);
@@ -52,8 +52,8 @@ internal sealed record StopSurvey(IReadOnlyList<StopObstacle> Obstacles, bool Ha
         BrokerAdmin admin, ClusterState state, Dictionary<NodeId, IReadOnlyList<TopicDescription>> views, CancellationToken ct)
     {
         var configs = state.Topics.Count == 0 ? null : await admin.DescribeConfigsAsync([.. state.Topics.Select(topic => topic.Name)], ct: ct);
-        var moves = state.Moves.ToDictionary(move => move.Partition);
-        var doubted = views.Values.SelectMany(topics => topics)
+        var moves = state.Reassignments.ToDictionary(move => move.Partition);
+        var outOfSync = views.Values.SelectMany(topics => topics)
             .SelectMany(topic => topic.Partitions.SelectMany(
                 partition => partition.Replicas.Except(partition.InSync), (partition, replica) => (topic.Name, partition.Number, replica)))
             .ToHashSet();
@@ -64,7 +64,7 @@ internal sealed record StopSurvey(IReadOnlyList<StopObstacle> Obstacles, bool Ha
             return topic.Partitions.Select(partition =>
             {
                 var name = new TopicPartition(topic.Name, partition.Number);
-                NodeId[] inSync = [.. partition.InSync.Where(each => views.ContainsKey(each) && !doubted.Contains((name.Topic, name.Partition, each)))];
+                NodeId[] inSync = [.. partition.InSync.Where(each => views.ContainsKey(each) && !outOfSync.Contains((name.Topic, name.Partition, each)))];
                 var move = moves.GetValueOrDefault(name);
                 return new ReplicaSet(name, partition.Leader != NodeId.None, partition.Replicas, inSync, minInSync)
                 {

@@ -20,30 +20,30 @@ internal sealed record BenchBatch(ReadOnlyMemory<byte> Bytes, int Records)
     /// <param name="recordBytes">Size of each value.</param>
     public static BenchBatch Of(int recordBytes, int records, DateTimeOffset time, CompressionCodec codec = CompressionCodec.None)
     {
-        var chance = 1u;
+        var seed = 1u;
         var words = new byte[Words][];
         for (var i = 0; i < Words; i++)
         {
-            words[i] = new byte[WordBytesMin + Next(ref chance, WordBytesMax - WordBytesMin)];
-            foreach (ref var letter in words[i].AsSpan()) letter = (byte)('a' + Next(ref chance, 26));
+            words[i] = new byte[WordBytesMin + Next(ref seed, WordBytesMax - WordBytesMin)];
+            foreach (ref var letter in words[i].AsSpan()) letter = (byte)('a' + Next(ref seed, 26));
         }
 
         var value = new byte[recordBytes];
         var writer = new BatchWriter { Codec = codec };
         for (var i = 0; i < records; i++)
         {
-            Fill(value, words, ref chance);
+            Fill(value, words, ref seed);
             writer.Add(time.ToUnixTimeMilliseconds(), NullableBytes.Null, value);
         }
 
         return new BenchBatch(writer.ToArray(), records);
     }
 
-    private static void Fill(Span<byte> value, byte[][] words, ref uint chance)
+    private static void Fill(Span<byte> value, byte[][] words, ref uint seed)
     {
         while (!value.IsEmpty)
         {
-            var word = words[Next(ref chance, words.Length)];
+            var word = words[Next(ref seed, words.Length)];
             word.AsSpan(0, Math.Min(word.Length, value.Length)).CopyTo(value);
             value = value[Math.Min(word.Length, value.Length)..];
             if (value.IsEmpty) return;
@@ -53,9 +53,9 @@ internal sealed record BenchBatch(ReadOnlyMemory<byte> Bytes, int Records)
     }
 
     /// <summary>A deterministic linear congruential generator. Only its upper bits are random enough.</summary>
-    private static int Next(ref uint chance, int below)
+    private static int Next(ref uint seed, int below)
     {
-        chance = unchecked((chance * 1_664_525) + 1_013_904_223);
-        return (int)((chance >> 16) % (uint)below);
+        seed = unchecked((seed * 1_664_525) + 1_013_904_223);
+        return (int)((seed >> 16) % (uint)below);
     }
 }

@@ -29,7 +29,7 @@ internal sealed class BenchLinks : IDisposable
                 {
                     var connection = RawConnection.Open(known.Address, known.Versions, admin.Options, cancellationToken);
                     links._all.Add(new BenchLink(connection, i, partitions));
-                    await connection.ComeInAsync(admin.Options.Security, cancellationToken);
+                    await connection.AuthenticateAsync(admin.Options.Security, cancellationToken);
                 }
             }
 

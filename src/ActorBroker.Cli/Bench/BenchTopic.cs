@@ -40,7 +40,7 @@ internal sealed class BenchTopic : IAsyncDisposable
         try
         {
             if (controller.Versions.Choose(ApiKey.CreateTopics) is { } version) await topic.CreateAsync(partitions, replicas, version, cancellationToken);
-            else await topic.AskForItAsync(partitions, cancellationToken);
+            else await topic.AutoCreateAsync(partitions, cancellationToken);
             var info = await admin.AwaitTopicAsync(topic.Name, partitionsMin: 1, cancellationToken);
             await admin.OffsetsAsync(topic.Name, info.Numbers(), OffsetSpec.Earliest, cancellationToken);
             return topic;
@@ -74,33 +74,33 @@ internal sealed class BenchTopic : IAsyncDisposable
 
     private async Task CreateAsync(int partitions, int? replicas, short version, CancellationToken cancellationToken)
     {
-        const short KnowsDefaults = 4;
+        const short DefaultsVersion = 4;
         await _admin.CreateTopicAsync(
-            new NewTopic(Name, partitions, replicas ?? (version >= KnowsDefaults ? -1 : 1)), ct: cancellationToken);
+            new NewTopic(Name, partitions, replicas ?? (version >= DefaultsVersion ? -1 : 1)), ct: cancellationToken);
     }
 
-    private async Task AskForItAsync(int partitions, CancellationToken cancellationToken)
+    private async Task AutoCreateAsync(int partitions, CancellationToken cancellationToken)
     {
         var backoff = new Backoff(_admin.Options.Clock, _admin.Options.RequestTimeout);
         while (true)
         {
-            var answer = (await _admin.Brokers.MetadataAsync([Name], cancellationToken, mayCreate: true)).Topics.Single();
-            if (answer.ErrorCode == 0 && answer.Partitions.Count > 0)
+            var response = (await _admin.Brokers.MetadataAsync([Name], cancellationToken, mayCreate: true)).Topics.Single();
+            if (response.ErrorCode == 0 && response.Partitions.Count > 0)
             {
                 await _warnings.WriteLineAsync(
-                    $"warning: this broker serves no CreateTopics: topic '{Name}' was auto-created, with {Words.Count(answer.Partitions.Count, "partition")} instead of {partitions}");
+                    $"warning: this broker serves no CreateTopics: topic '{Name}' was auto-created, with {Words.Count(response.Partitions.Count, "partition")} instead of {partitions}");
                 return;
             }
 
-            if (!await backoff.WaitAsync(cancellationToken)) throw new CliException($"topic '{Name}' was not created, neither by CreateTopics, which this broker does not serve, nor by auto-creation: {ErrorText.Of((ErrorCode)answer.ErrorCode)}");
+            if (!await backoff.WaitAsync(cancellationToken)) throw new CliException($"topic '{Name}' was not created, neither by CreateTopics, which this broker does not serve, nor by auto-creation: {ErrorText.Of((ErrorCode)response.ErrorCode)}");
         }
     }
 
     private async Task<bool> IsGoneAsync()
     {
-        const short AsksWithoutCreating = 4;    // older Metadata versions would auto-create the topic again
-        if ((await _admin.Brokers.ToAnyAsync(CancellationToken.None)).Versions.Choose(ApiKey.Metadata) < AsksWithoutCreating) return true;
-        var answer = (await _admin.Brokers.MetadataAsync([Name], CancellationToken.None)).Topics.Single();
-        return (ErrorCode)answer.ErrorCode == ErrorCode.UnknownTopicOrPartition;
+        const short AutoCreateFlagVersion = 4;    // older Metadata versions would auto-create the topic again
+        if ((await _admin.Brokers.ToAnyAsync(CancellationToken.None)).Versions.Choose(ApiKey.Metadata) < AutoCreateFlagVersion) return true;
+        var response = (await _admin.Brokers.MetadataAsync([Name], CancellationToken.None)).Topics.Single();
+        return (ErrorCode)response.ErrorCode == ErrorCode.UnknownTopicOrPartition;
     }
 }

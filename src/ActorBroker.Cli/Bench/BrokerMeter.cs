@@ -33,20 +33,20 @@ internal sealed class BrokerMeter(IReadOnlyList<BrokerProcess> processes, TimePr
         var own = Environment.CpuUsage.TotalTime - _ownFrom;
         Sample();
         Dispose();
-        return result with { Figures = [.. result.Figures, .. Figures(result, broker, own)] };
+        return result with { Measurements = [.. result.Measurements, .. Measurements(result, broker, own)] };
     }
 
     public void Dispose() => _sampling?.Dispose();
 
-    private IEnumerable<Figure> Figures(RunResult result, TimeSpan broker, TimeSpan own)
+    private IEnumerable<Measurement> Measurements(RunResult result, TimeSpan broker, TimeSpan own)
     {
-        yield return new Figure("CPU S", "brokerCpuSeconds", broker.TotalSeconds, 2);
-        if (result.Bytes > 0) yield return new Figure("CPU S/GB", "brokerCpuSecondsPerGigabyte", broker.TotalSeconds / result.Bytes * 1e9, 3);
-        yield return new Figure("CPU S/M", "brokerCpuSecondsPerMillionRequests", broker.TotalSeconds / Math.Max(result.Requests, 1) * 1e6, 2);
-        yield return new Figure("OWN CPU S", "ownCpuSeconds", own.TotalSeconds, 2);
-        yield return new Figure("RSS MB", "brokerResidentMegabytes", ResidentBytes() / 1e6, 1);
-        yield return new Figure("PEAK MB", "brokerPeakResidentMegabytes", Interlocked.Read(ref _peakBytes) / 1e6, 1);
-        yield return new Figure("GREW MB", "brokerGrewMegabytes", (Interlocked.Read(ref _peakBytes) - _bytesFrom) / 1e6, 1);
+        yield return new Measurement("CPU S", "brokerCpuSeconds", broker.TotalSeconds, 2);
+        if (result.Bytes > 0) yield return new Measurement("CPU S/GB", "brokerCpuSecondsPerGigabyte", broker.TotalSeconds / result.Bytes * 1e9, 3);
+        yield return new Measurement("CPU S/M", "brokerCpuSecondsPerMillionRequests", broker.TotalSeconds / Math.Max(result.Requests, 1) * 1e6, 2);
+        yield return new Measurement("OWN CPU S", "ownCpuSeconds", own.TotalSeconds, 2);
+        yield return new Measurement("RSS MB", "brokerResidentMegabytes", ResidentBytes() / 1e6, 1);
+        yield return new Measurement("PEAK MB", "brokerPeakResidentMegabytes", Interlocked.Read(ref _peakBytes) / 1e6, 1);
+        yield return new Measurement("GREW MB", "brokerGrewMegabytes", (Interlocked.Read(ref _peakBytes) - _bytesFrom) / 1e6, 1);
     }
 
     private TimeSpan CpuTime() => TimeSpan.FromTicks(processes.Sum(process => process.CpuTime().Ticks));

@@ -23,20 +23,20 @@ internal sealed class ConnectionsRun(BrokerAdmin admin, int count, int opening, 
         try
         {
             var load = start();
-            await Crew.RunAsync(Enumerable.Repeat<Func<CancellationToken, Task>>(token => OpenAsync(broker, load, token), Math.Min(opening, count)), cancellationToken);
+            await BenchWorkers.RunAsync(Enumerable.Repeat<Func<CancellationToken, Task>>(token => OpenAsync(broker, load, token), Math.Min(opening, count)), cancellationToken);
             var took = load.Elapsed;
             if (_open.Count == 0) throw new CliException($"none of {count} connections could be opened: {FirstFailure}");
             await Task.Delay(hold, admin.Options.Clock, cancellationToken);
-            IReadOnlyList<Figure> figures =
+            IReadOnlyList<Measurement> metrics =
             [
-                new Figure("OPENED", "opened", _open.Count, 0),
-                new Figure("FAILED", "failed", _failures, 0),
-                new Figure("LOST", "lost", _open.Count(connection => connection.Ended.IsCompleted), 0),
-                new Figure("SECONDS", "seconds", took.TotalSeconds, 3),
-                new Figure("OPENS/S", "opensPerSecond", _open.Count / Math.Max(took.TotalSeconds, 1e-6), 0),
-                .. Figure.OfTimes(_times, 50, 99),
+                new Measurement("OPENED", "opened", _open.Count, 0),
+                new Measurement("FAILED", "failed", _failures, 0),
+                new Measurement("LOST", "lost", _open.Count(connection => connection.Ended.IsCompleted), 0),
+                new Measurement("SECONDS", "seconds", took.TotalSeconds, 3),
+                new Measurement("OPENS/S", "opensPerSecond", _open.Count / Math.Max(took.TotalSeconds, 1e-6), 0),
+                .. Measurement.OfTimes(_times, 50, 99),
             ];
-            return new RunResult(figures, _open.Count, Bytes: 0);
+            return new RunResult(metrics, _open.Count, Bytes: 0);
         }
         finally
         {
@@ -51,9 +51,9 @@ internal sealed class ConnectionsRun(BrokerAdmin admin, int count, int opening, 
             try
             {
                 var network = new TimedNetwork(admin.Options.Clock);
-                using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-                patience.CancelAfter(admin.Options.ConnectTimeout);
-                var connection = await KafkaConnection.OpenAsync(network, broker, CommandLine.Name, admin.Options.Security, patience.Token);
+                using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+                timeout.CancelAfter(admin.Options.ConnectTimeout);
+                var connection = await KafkaConnection.OpenAsync(network, broker, CommandLine.Name, admin.Options.Security, timeout.Token);
                 _times.Add(admin.Options.Clock.GetElapsedTime(network.ConnectedAt));
                 lock (_open)
                 {

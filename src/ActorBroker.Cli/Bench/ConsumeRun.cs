@@ -24,21 +24,21 @@ internal sealed class ConsumeRun(BrokerAdmin admin, string topic, ConsumeSetting
         var perLeader = Math.Min(settings.Connections, positions.Count);
         using var links = await BenchLinks.OpenAsync(admin, info, perLeader, cancellationToken);
         var load = start();
-        ConsumeLane[] lanes = [];
-        lanes = [.. links.All.Select(link => new ConsumeLane(link.Connection, topic, settings, Groups(link, perLeader, positions), load, IsEnough))];
-        await Crew.RunAsync(links.All.Zip(lanes, (link, lane) => Crew.OnThread(link.Connection, lane.Run)), cancellationToken);
+        ConsumeWorker[] workers = [];
+        workers = [.. links.All.Select(link => new ConsumeWorker(link.Connection, topic, settings, Groups(link, perLeader, positions), load, IsEnough))];
+        await BenchWorkers.RunAsync(links.All.Zip(workers, (link, worker) => BenchWorkers.OnThread(link.Connection, worker.Run)), cancellationToken);
         var took = load.Elapsed;
-        var (requests, bytes) = (lanes.Sum(lane => lane.Requests), lanes.Sum(lane => lane.Bytes));
-        return new RunResult([.. Figure.OfThroughput(lanes.Sum(lane => lane.Records), bytes, requests, took)], requests, bytes);
+        var (requests, bytes) = (workers.Sum(worker => worker.Requests), workers.Sum(worker => worker.Bytes));
+        return new RunResult([.. Measurement.OfThroughput(workers.Sum(worker => worker.Records), bytes, requests, took)], requests, bytes);
 
-        bool IsEnough() => lanes.Sum(lane => lane.Records) >= recordsMax;
+        bool IsEnough() => workers.Sum(worker => worker.Records) >= recordsMax;
     }
 
     /// <summary>Distributes a leader's partitions over the in-flight slots of its connections. Every connection gets one before any gets two.</summary>
     private IEnumerable<List<FetchPosition>> Groups(BenchLink link, int perLeader, Dictionary<int, FetchPosition> positions) =>
         from slot in Enumerable.Range(0, settings.InFlight)
-        let lane = (slot * perLeader) + link.Number
-        let own = link.Partitions.Index().Where(numbered => numbered.Index % (perLeader * settings.InFlight) == lane)
+        let worker = (slot * perLeader) + link.Number
+        let own = link.Partitions.Index().Where(numbered => numbered.Index % (perLeader * settings.InFlight) == worker)
             .Select(numbered => positions[numbered.Item]).Where(position => !position.IsDone).ToList()
         where own.Count > 0
         select own;

@@ -7,13 +7,13 @@ internal static class FetchRequests
 {
     /// <summary>A fetch from these positions, which completes as soon as any data is available.</summary>
     /// <param name="maxWait">After this time, the broker returns an empty response.</param>
-    /// <param name="answerBytesMax">The limit for all partitions together; a single batch may be larger.</param>
+    /// <param name="responseBytesMax">The limit for all partitions together; a single batch may be larger.</param>
     /// <param name="partitionBytesMax">The limit per partition; a single batch may be larger.</param>
-    public static FetchRequest From(string topic, IEnumerable<FetchPosition> positions, TimeSpan maxWait, int answerBytesMax, int partitionBytesMax) => new()
+    public static FetchRequest From(string topic, IEnumerable<FetchPosition> positions, TimeSpan maxWait, int responseBytesMax, int partitionBytesMax) => new()
     {
         MaxWaitMs = (int)maxWait.TotalMilliseconds,
         MinBytes = 1,
-        MaxBytes = answerBytesMax,
+        MaxBytes = responseBytesMax,
         Topics =
         [
             new()

@@ -26,7 +26,7 @@ internal sealed class LatencyHistogram
     }
 
     /// <summary>The given percentile, or zero without samples. It is up to 1.6 % too high, but never above <see cref="Max"/>.</summary>
-    public TimeSpan AtPercent(double percent)
+    public TimeSpan Percentile(double percent)
     {
         var left = Math.Max((long)Math.Ceiling(_total * percent / 100), 1);
         for (var bucket = 0; bucket < _counts.Length; bucket++)

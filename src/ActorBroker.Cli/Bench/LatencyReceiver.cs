@@ -6,11 +6,11 @@ namespace ActorBroker.Cli.Bench;
 
 /// <summary>Waits on one connection for the marked records of its partitions.</summary>
 /// <param name="ends">Each partition's end offset before the run.</param>
-/// <param name="came">Called with each record's latency.</param>
+/// <param name="onReceived">Called with each record's latency.</param>
 /// <param name="isOver">Checked after each response.</param>
 /// <remarks>Not thread-safe.</remarks>
 internal sealed class LatencyReceiver(
-    BenchLink link, TimeProvider clock, string topic, byte[] mark, IReadOnlyDictionary<int, long> ends, Action<TimeSpan> came, Func<bool> isOver)
+    BenchLink link, TimeProvider clock, string topic, byte[] mark, IReadOnlyDictionary<int, long> ends, Action<TimeSpan> onReceived, Func<bool> isOver)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(500);
     private readonly RawConnection _connection = link.Connection;
@@ -26,17 +26,17 @@ internal sealed class LatencyReceiver(
             _connection.Send(ProduceFrame.Encode(_version, request, correlationId));
             var frame = _connection.Receive();
             var now = clock.GetTimestamp();
-            var answer = FetchAnswer.Read(frame, _version, correlationId, topic, _connection.Broker);
-            foreach (var partition in answer.Responses.SelectMany(one => one.Partitions))
+            var response = FetchResponses.Read(frame, _version, correlationId, topic, _connection.Broker);
+            foreach (var partition in response.Responses.SelectMany(one => one.Partitions))
             {
                 var position = _positions.Find(one => one.Partition == partition.PartitionIndex)!;
-                position.Next = Look((partition.Records ?? default).Span, position.Next, now);
+                position.Next = ReadRecords((partition.Records ?? default).Span, position.Next, now);
             }
         }
     }
 
     /// <returns>The offset to fetch next.</returns>
-    private long Look(ReadOnlySpan<byte> bytes, long next, long now)
+    private long ReadRecords(ReadOnlySpan<byte> bytes, long next, long now)
     {
         while (BatchView.Read(bytes, RawConnection.FrameBytesMax, out var batch) == BatchError.None)
         {
@@ -45,7 +45,7 @@ internal sealed class LatencyReceiver(
             {
                 var value = records.Current.Value.Span;
                 if (value.Length < LatencyRun.RecordBytesMin || !value.StartsWith(mark)) continue;    // not from this run
-                came(clock.GetElapsedTime(BinaryPrimitives.ReadInt64BigEndian(value[mark.Length..]), now));
+                onReceived(clock.GetElapsedTime(BinaryPrimitives.ReadInt64BigEndian(value[mark.Length..]), now));
             }
 
             next = batch.NextOffset.Value;

@@ -12,9 +12,9 @@ internal sealed class LatencyRun(BrokerAdmin admin, string topic, LatencySetting
     private const int MarkBytes = 16;
     private readonly byte[] _mark = Guid.NewGuid().ToByteArray();
     private readonly LatencyHistogram _times = new();
-    private readonly TaskCompletionSource _allBack = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _allReceived = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _sent = long.MaxValue;   // known at the end
-    private long _back;
+    private long _received;
 
     /// <param name="start">Called after the setup.</param>
     public async Task<RunResult> RunAsync(Func<Workload> start, CancellationToken cancellationToken)
@@ -24,17 +24,17 @@ internal sealed class LatencyRun(BrokerAdmin admin, string topic, LatencySetting
         var ends = await admin.OffsetsAsync(topic, partitions, OffsetSpec.Latest, cancellationToken);
         using var sending = await BenchLinks.OpenAsync(admin, info, perLeader: 1, cancellationToken);
         using var receiving = await BenchLinks.OpenAsync(admin, info, perLeader: 1, cancellationToken);
-        var receivers = receiving.All.Select(link => Crew.OnThread(
-            link.Connection, new LatencyReceiver(link, admin.Options.Clock, topic, _mark, ends, Came, () => _allBack.Task.IsCompleted).Run));
+        var receivers = receiving.All.Select(link => BenchWorkers.OnThread(
+            link.Connection, new LatencyReceiver(link, admin.Options.Clock, topic, _mark, ends, OnReceived, () => _allReceived.Task.IsCompleted).Run));
         var took = TimeSpan.Zero;
-        await Crew.RunAsync(
+        await BenchWorkers.RunAsync(
             [
                 .. receivers,
                 async token =>
                 {
                     var load = start();
                     LatencySender[] senders = [.. sending.All.Select(link => new LatencySender(link, admin, topic, settings, _mark, load))];
-                    await Crew.RunAsync(sending.All.Zip(senders, (link, sender) => Crew.OnThread(link.Connection, sender.Run)), token);
+                    await BenchWorkers.RunAsync(sending.All.Zip(senders, (link, sender) => BenchWorkers.OnThread(link.Connection, sender.Run)), token);
                     await WaitForAllAsync(senders.Sum(sender => sender.Records), token);
                     took = load.Elapsed;
                 },
@@ -42,32 +42,32 @@ internal sealed class LatencyRun(BrokerAdmin admin, string topic, LatencySetting
             cancellationToken);
         return new RunResult(
             [
-                new Figure("RECORDS", "records", _back, 0),
-                new Figure("SECONDS", "seconds", took.TotalSeconds, 3),
-                new Figure("RECORDS/S", "recordsPerSecond", _back / Math.Max(took.TotalSeconds, 1e-6), 0),
-                .. Figure.OfTimes(_times, 50, 99, 99.9),
+                new Measurement("RECORDS", "records", _received, 0),
+                new Measurement("SECONDS", "seconds", took.TotalSeconds, 3),
+                new Measurement("RECORDS/S", "recordsPerSecond", _received / Math.Max(took.TotalSeconds, 1e-6), 0),
+                .. Measurement.OfTimes(_times, 50, 99, 99.9),
             ],
-            _back,
+            _received,
             Bytes: 0);
     }
 
-    private void Came(TimeSpan time)
+    private void OnReceived(TimeSpan time)
     {
         _times.Add(time);
-        if (Interlocked.Increment(ref _back) >= Interlocked.Read(ref _sent)) _allBack.TrySetResult();
+        if (Interlocked.Increment(ref _received) >= Interlocked.Read(ref _sent)) _allReceived.TrySetResult();
     }
 
     private async Task WaitForAllAsync(long sent, CancellationToken cancellationToken)
     {
         Interlocked.Exchange(ref _sent, sent);
-        if (Interlocked.Read(ref _back) >= sent) _allBack.TrySetResult();
+        if (Interlocked.Read(ref _received) >= sent) _allReceived.TrySetResult();
         try
         {
-            await _allBack.Task.WaitAsync(admin.Options.RequestTimeout, admin.Options.Clock, cancellationToken);
+            await _allReceived.Task.WaitAsync(admin.Options.RequestTimeout, admin.Options.Clock, cancellationToken);
         }
         catch (TimeoutException cause)
         {
-            throw new CliException($"topic '{topic}': {sent - Interlocked.Read(ref _back)} of {sent} records did not come back within {admin.Options.RequestTimeout.TotalSeconds} s", cause);
+            throw new CliException($"topic '{topic}': {sent - Interlocked.Read(ref _received)} of {sent} records did not come back within {admin.Options.RequestTimeout.TotalSeconds} s", cause);
         }
     }
 }

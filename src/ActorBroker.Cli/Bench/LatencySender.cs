@@ -7,13 +7,13 @@ namespace ActorBroker.Cli.Bench;
 
 /// <summary>Sends single records, stamped with their due time, round-robin to the partitions of one connection.</summary>
 internal sealed class LatencySender(BenchLink link, BrokerAdmin admin, string topic, LatencySettings settings, byte[] mark, Workload load)
-    : RequestLane(link.Connection, admin.Options.Clock, load, settings.InFlight, new LatencyHistogram())
+    : RequestPipeline(link.Connection, admin.Options.Clock, load, settings.InFlight, new LatencyHistogram())
 {
     private readonly TimeProvider _clock = admin.Options.Clock;
     private readonly short _version = link.Connection.VersionOf(ApiKey.Produce);
     private readonly byte[] _value = [.. mark, .. new byte[settings.RecordBytes - mark.Length]];
 
-    protected override bool HasAnswers => settings.Acks != 0;
+    protected override bool ExpectsResponses => settings.Acks != 0;
 
     protected override int RecordsPerRequest => 1;
 
@@ -24,7 +24,7 @@ internal sealed class LatencySender(BenchLink link, BrokerAdmin admin, string to
         var writer = new BatchWriter();
         writer.Add(_clock.GetUtcNow().ToUnixTimeMilliseconds(), NullableBytes.Null, _value);
         var frame = new ProduceFrame(_version, topic, settings.Acks, admin.Options.RequestTimeout, writer.ToArray());
-        Connection.Send(frame.AimedAt((int)(number & int.MaxValue), link.Partitions[(int)(number % link.Partitions.Count)]));
+        Connection.Send(frame.Patched((int)(number & int.MaxValue), link.Partitions[(int)(number % link.Partitions.Count)]));
     }
 
     /// <summary>Does nothing: each request is sent when it is staged, so that the next one cannot delay it.</summary>
@@ -32,6 +32,6 @@ internal sealed class LatencySender(BenchLink link, BrokerAdmin admin, string to
     {
     }
 
-    protected override void Look(long number, ReadOnlyMemory<byte> frame) =>
+    protected override void CheckResponse(long number, ReadOnlyMemory<byte> frame) =>
         ProduceFrame.ThrowIfRefused(frame, _version, (int)(number & int.MaxValue), topic, Connection.Broker);
 }

@@ -36,16 +36,16 @@ internal sealed class ProduceFrame
     public void WriteTo(Span<byte> target) => _bytes.CopyTo(target);
 
     /// <summary>Patches the correlation id and partition in a copy of the frame.</summary>
-    public void Aim(Span<byte> copy, int correlationId, int partition)
+    public void Patch(Span<byte> copy, int correlationId, int partition)
     {
         BinaryPrimitives.WriteInt32BigEndian(copy[CorrelationAt..], correlationId);
         BinaryPrimitives.WriteInt32BigEndian(copy[_partitionAt..], partition);
     }
 
     /// <summary>Patches the frame in place and returns it. It is valid until the next call.</summary>
-    public byte[] AimedAt(int correlationId, int partition)
+    public byte[] Patched(int correlationId, int partition)
     {
-        Aim(_bytes, correlationId, partition);
+        Patch(_bytes, correlationId, partition);
         return _bytes;
     }
 
@@ -60,12 +60,12 @@ internal sealed class ProduceFrame
     /// <summary>Checks the response to a request with one batch. Allocates nothing on success.</summary>
     /// <exception cref="BrokerException">The batch was refused.</exception>
     /// <exception cref="ConnectionException">The frame is not a valid response to that request.</exception>
-    public static void ThrowIfRefused(ReadOnlyMemory<byte> answer, short version, int correlationId, string topic, BrokerAddress broker)
+    public static void ThrowIfRefused(ReadOnlyMemory<byte> response, short version, int correlationId, string topic, BrokerAddress broker)
     {
         var isFlexible = ApiVersions.IsFlexible(ApiKey.Produce, version);
-        var reader = new WireReader(answer);
-        var answered = reader.ReadInt32();
-        if (answered != correlationId) throw new ConnectionException(broker, $"its response has correlation ID {answered}, expected {correlationId}");
+        var reader = new WireReader(response);
+        var actualId = reader.ReadInt32();
+        if (actualId != correlationId) throw new ConnectionException(broker, $"its response has correlation ID {actualId}, expected {correlationId}");
         if (isFlexible) reader.SkipTags();
         var topics = reader.ReadArrayCount(isFlexible, 1);
         var nameBytes = isFlexible ? (int)reader.ReadUnsignedVarInt() - 1 : reader.ReadInt16();
@@ -75,12 +75,12 @@ internal sealed class ProduceFrame
         var partition = reader.ReadInt32();
         var error = (ErrorCode)reader.ReadInt16();
         if (reader.Error != WireError.None || topics != 1 || partitions != 1) throw new ConnectionException(broker, $"its Produce response in version {version} cannot be read ({reader.Error})");
-        Refusal.ThrowIf((short)error, $"Topic '{topic}' partition {partition}", error == ErrorCode.None ? null : DetailOf(answer, version));
+        KafkaErrors.ThrowIf((short)error, $"Topic '{topic}' partition {partition}", error == ErrorCode.None ? null : DetailOf(response, version));
     }
 
-    private static string? DetailOf(ReadOnlyMemory<byte> answer, short version)
+    private static string? DetailOf(ReadOnlyMemory<byte> response, short version)
     {
-        var reader = new WireReader(answer);
+        var reader = new WireReader(response);
         var whole = ResponseDecoder.Decode(ApiKey.Produce, version, ref reader, out _) as ProduceResponse;
         return reader.Error == WireError.None ? whole?.Responses[0].PartitionResponses[0].ErrorMessage : null;
     }

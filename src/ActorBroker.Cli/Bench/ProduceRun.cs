@@ -15,11 +15,11 @@ internal sealed class ProduceRun(BrokerAdmin admin, string topic, ProduceSetting
         var batch = BenchBatch.OfSize(settings.RecordBytes, settings.BatchBytes, admin.Options.Clock.GetUtcNow(), settings.Codec);
         var times = new LatencyHistogram();
         var load = start();
-        ProduceLane[] lanes = [.. links.All.Select(link => new ProduceLane(link, admin, topic, settings, batch, load, times))];
-        await Crew.RunAsync(links.All.Zip(lanes, (link, lane) => Crew.OnThread(link.Connection, lane.Run)), cancellationToken);
-        await Crew.RunAsync(links.All.Zip(lanes, (link, lane) => Crew.OnThread(link.Connection, _ => lane.SayGoodbye())), cancellationToken);
+        ProduceWorker[] workers = [.. links.All.Select(link => new ProduceWorker(link, admin, topic, settings, batch, load, times))];
+        await BenchWorkers.RunAsync(links.All.Zip(workers, (link, worker) => BenchWorkers.OnThread(link.Connection, worker.Run)), cancellationToken);
+        await BenchWorkers.RunAsync(links.All.Zip(workers, (link, worker) => BenchWorkers.OnThread(link.Connection, _ => worker.Drain())), cancellationToken);
         var took = load.Elapsed;
-        var (requests, bytes) = (lanes.Sum(lane => lane.Requests), lanes.Sum(lane => lane.Bytes));
-        return new RunResult([.. Figure.OfThroughput(lanes.Sum(lane => lane.Records), bytes, requests, took), .. Figure.OfTimes(times, 50, 99, 99.9)], requests, bytes);
+        var (requests, bytes) = (workers.Sum(worker => worker.Requests), workers.Sum(worker => worker.Bytes));
+        return new RunResult([.. Measurement.OfThroughput(workers.Sum(worker => worker.Records), bytes, requests, took), .. Measurement.OfTimes(times, 50, 99, 99.9)], requests, bytes);
     }
 }

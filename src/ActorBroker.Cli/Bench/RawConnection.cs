@@ -64,12 +64,12 @@ internal sealed class RawConnection : IDisposable
 
     /// <summary>Performs the TLS handshake and SASL authentication, if configured. Call it first.</summary>
     /// <exception cref="ConnectionException">The handshake or the authentication fails.</exception>
-    public async Task ComeInAsync(ClientSecurity security, CancellationToken cancellationToken)
+    public async Task AuthenticateAsync(ClientSecurity security, CancellationToken cancellationToken)
     {
         try
         {
-            if (security.UsesTls) ShakeHands(security);
-            if (security.Mechanism is not null) await ClientLogin.RunAsync(request => Task.FromResult(Ask(request)), security, cancellationToken);
+            if (security.UsesTls) StartTls(security);
+            if (security.Mechanism is not null) await SaslClient.RunAsync(request => Task.FromResult(Request(request)), security, cancellationToken);
         }
         catch (Exception failure) when (failure is IOException or AuthenticationException or ConnectionLostException)
         {
@@ -96,7 +96,7 @@ internal sealed class RawConnection : IDisposable
 
     /// <summary>Waits until something can be received, or the connection has ended.</summary>
     /// <param name="atMost">Rounded up to whole milliseconds, and limited to <see cref="PollMax"/>, so callers must loop.</param>
-    public bool WaitForAnswer(TimeSpan atMost)
+    public bool WaitForResponse(TimeSpan atMost)
     {
         if (_end > _begin) return true;
         var milliseconds = Math.Clamp(Math.Ceiling(atMost.TotalMilliseconds), 1, PollMax.TotalMilliseconds);
@@ -143,7 +143,7 @@ internal sealed class RawConnection : IDisposable
         _tls?.Dispose();
     }
 
-    private void ShakeHands(ClientSecurity security)
+    private void StartTls(ClientSecurity security)
     {
 #pragma warning disable RS0030 // a load generator blocks on its connections
         _tls = new SslStream(new NetworkStream(_socket));
@@ -151,7 +151,7 @@ internal sealed class RawConnection : IDisposable
         _tls.AuthenticateAsClient(TlsSocket.OptionsFor(Broker.Host, security));
     }
 
-    private IResponse Ask(IRequest request)
+    private IResponse Request(IRequest request)
     {
         var version = VersionOf(request.Api);
         using var writer = new WireWriter();

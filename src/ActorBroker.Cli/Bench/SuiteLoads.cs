@@ -7,9 +7,9 @@ internal static class SuiteLoads
     private const int RecordBytes = ByteSizes.KiB;
     private const int BatchBytes = 16 * ByteSizes.KiB;
     private const int LargeBatchBytes = 1_000_000;    // brokers accept a little over 1 MiB by default
-    private static readonly (string, string)[] Moved = [("megabytesPerSecond", "MB/s"), ("brokerCpuSecondsPerGigabyte", "CPU s per GB"), Peak];
-    private static readonly (string, string)[] Waited = [("p50Ms", "p50 ms"), ("p99Ms", "p99 ms")];
-    private static readonly (string, string)[] Served = [("requestsPerSecond", "requests/s"), Cpu, ("p999Ms", "p99.9 ms"), Peak];
+    private static readonly (string, string)[] Throughput = [("megabytesPerSecond", "MB/s"), ("brokerCpuSecondsPerGigabyte", "CPU s per GB"), Peak];
+    private static readonly (string, string)[] Latency = [("p50Ms", "p50 ms"), ("p99Ms", "p99 ms")];
+    private static readonly (string, string)[] RequestRate = [("requestsPerSecond", "requests/s"), Cpu, ("p999Ms", "p99.9 ms"), Peak];
 
     public static readonly IReadOnlyList<SuiteLoad> All =
     [
@@ -17,34 +17,34 @@ internal static class SuiteLoads
             [("requestsPerSecond", "requests/s"), Cpu, Peak],
             stage => stage.ProduceAsync(RecordBytes, batchBytes: 1, inFlight: 100, records: 1_000_000)),
         new("small-records", "produce, 100 B in batches of 1 MB",
-            [("recordsPerSecond", "records/s"), .. Moved],
+            [("recordsPerSecond", "records/s"), .. Throughput],
             stage => stage.ProduceAsync(SmallBytes, LargeBatchBytes, inFlight: 5, records: 8_000_000)),
         new("large-batches", "produce, 1 KB in batches of 1 MB",
-            Moved,
+            Throughput,
             stage => stage.ProduceAsync(RecordBytes, LargeBatchBytes, inFlight: 5, records: 1_000_000)),
         new("batches-16k", "produce, batches of 16 KB, 32 in flight",
-            Moved,
+            Throughput,
             stage => stage.ProduceAsync(RecordBytes, BatchBytes, inFlight: 32, records: 1_000_000)),
         new("fetch", "fetch from the page cache",
-            Moved,
+            Throughput,
             stage => stage.FetchAsync()),
         new("one-in-flight", "produce, 1 KB, one in flight",
-            Waited,
+            Latency,
             stage => stage.ProduceAsync(RecordBytes, batchBytes: 1, inFlight: 1, records: 50_000)),
         new("end-to-end", "1,000 records/s, end to end",
-            Waited,
+            Latency,
             stage => stage.EndToEndAsync()),
         new("many-clients", "produce, 1 KB, 64 connections, one in flight each",
-            Served,
+            RequestRate,
             stage => stage.ProduceFromManyAsync(connections: 64, batchBytes: 1, inFlight: 1, isReplicated: false, records: 1_000_000)),
         new("many-batches", "produce, batches of 16 KB, 16 connections",
-            Moved,
+            Throughput,
             stage => stage.ProduceFromManyAsync(connections: 16, BatchBytes, inFlight: 5, isReplicated: false, records: 1_000_000)),
         new("replicated-clients", "produce, acks=all, 63 connections, one in flight each",
-            Served,
+            RequestRate,
             stage => stage.ProduceFromManyAsync(connections: 63, batchBytes: 1, inFlight: 1, isReplicated: true, records: 300_000)),
         new("replicated-end-to-end", "10,000 records/s, acks=all, 16 partitions, end to end",
-            [.. Waited, Cpu],
+            [.. Latency, Cpu],
             stage => stage.ReplicatedEndToEndAsync(partitions: 16, rate: 10_000)),
         new("idle-connections", "5,000 idle connections",
             [("opened", "opened"), ("opensPerSecond", "opens/s"), ("brokerGrewMegabytes", "MB more")],

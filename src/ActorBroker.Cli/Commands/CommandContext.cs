@@ -20,8 +20,8 @@ internal sealed class CommandContext : IDisposable
         Cancellation = cancellation;
         Output = new ByteOutput(io.Output) { Palette = io.OutputPalette };
         var (security, brokers) = ClientConfigFile.Read(isOffline ? "" : parsed.GetValue(SharedOptions.ClientConfig), io.Error);
-        var isSaid = parsed.GetResult(SharedOptions.Bootstrap) is { Implicit: false };
-        Admin = new BrokerAdmin(new AdminOptions(BootstrapAddresses.Parse(isSaid || brokers is null ? parsed.GetValue(SharedOptions.Bootstrap)! : brokers))
+        var isExplicit = parsed.GetResult(SharedOptions.Bootstrap) is { Implicit: false };
+        Admin = new BrokerAdmin(new AdminOptions(BootstrapAddresses.Parse(isExplicit || brokers is null ? parsed.GetValue(SharedOptions.Bootstrap)! : brokers))
         {
             ClientId = CommandLine.Name,
             Security = security,

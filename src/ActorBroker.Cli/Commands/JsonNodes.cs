@@ -17,8 +17,8 @@ internal static class JsonNodes
     public static JsonObject ToJson(this IEnumerable<KeyValuePair<string, string?>> settings) =>
         new(settings.Select(setting => KeyValuePair.Create(setting.Key, (JsonNode?)setting.Value)));
 
-    public static IEnumerable<KeyValuePair<string, JsonNode?>> ToMembers(this IEnumerable<Figure> figures) =>
-        figures.Select(figure => KeyValuePair.Create(figure.Name, (JsonNode?)Math.Round(figure.Value, figure.Decimals)));
+    public static IEnumerable<KeyValuePair<string, JsonNode?>> ToMembers(this IEnumerable<Measurement> metrics) =>
+        metrics.Select(metric => KeyValuePair.Create(metric.Name, (JsonNode?)Math.Round(metric.Value, metric.Decimals)));
 
     public static JsonObject ToJson(this PartitionDescription partition) => new()
     {

@@ -4,13 +4,13 @@ namespace ActorBroker.Cli.Commands;
 internal sealed class Progress(CliIo io)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-    private string _told = "";
-    private long? _toldAt;
+    private string _shown = "";
+    private long? _shownAt;
 
-    public void Tell(string left)
+    public void Report(string left)
     {
-        if (!io.IsInteractive || left == _told || (_toldAt is { } before && io.Clock.GetElapsedTime(before) < Interval)) return;
-        (_told, _toldAt) = (left, io.Clock.GetTimestamp());
+        if (!io.IsInteractive || left == _shown || (_shownAt is { } before && io.Clock.GetElapsedTime(before) < Interval)) return;
+        (_shown, _shownAt) = (left, io.Clock.GetTimestamp());
         io.Error.WriteLine(left);
     }
 }

@@ -18,7 +18,7 @@ internal sealed class WhyCommand
 
     public static Command Create(CliIo io) => new WhyCommand().All(io);
 
-    private Command All(CliIo io) => Answering(io, new Command("why", "Show the cluster's event history, with the cause of each event.")
+    private Command All(CliIo io) => WithHistoryAction(io, new Command("why", "Show the cluster's event history, with the cause of each event.")
     {
         About(io, "group", "Membership changes, rebalances and assignments of a group.", name => new EventFilter { Group = name }),
         About(io, "partition", "Elections, ISR changes, reassignments and consumers of a partition, such as orders-3.", OfPartition),
@@ -30,10 +30,10 @@ internal sealed class WhyCommand
     private Command About(CliIo io, string subject, string help, Func<string, EventFilter> filterOf)
     {
         var name = new Argument<string>(subject) { Description = $"The {subject} to show." };
-        return Answering(io, new Command(subject, help) { name }, context => filterOf(context.Get(name)));
+        return WithHistoryAction(io, new Command(subject, help) { name }, context => filterOf(context.Get(name)));
     }
 
-    private Command Answering(CliIo io, Command command, Func<CommandContext, EventFilter> filterOf)
+    private Command WithHistoryAction(CliIo io, Command command, Func<CommandContext, EventFilter> filterOf)
     {
         foreach (var option in (Option[])[_since, _until, _kinds, _limit]) command.Add(option);
         return command.Does(io, async context =>
@@ -47,12 +47,12 @@ internal sealed class WhyCommand
                 Limit = (int)context.Get(_limit),
             };
             var events = await ReadAsync(context, filter);
-            foreach (var told in events)
+            foreach (var entry in events)
             {
-                var time = TimeZoneInfo.ConvertTime(told.Time, io.Clock.LocalTimeZone);
+                var time = TimeZoneInfo.ConvertTime(entry.Time, io.Clock.LocalTimeZone);
                 var when = time.ToString(time.Date == now.Date ? "HH:mm:ss" : "yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
-                var epoch = told.Epoch is { } number ? $" (epoch {number})" : "";
-                context.Report($"{when} {TextTable.Printable(told.Sentence)}{epoch}", JsonNode.Parse(told.ToJson())!.AsObject());
+                var epoch = entry.Epoch is { } number ? $" (epoch {number})" : "";
+                context.Report($"{when} {TextTable.Printable(entry.Sentence)}{epoch}", JsonNode.Parse(entry.ToJson())!.AsObject());
             }
 
             if (events.Count == 0)

@@ -15,16 +15,16 @@ internal static class Completer
 
     public static async Task RunAsync(RootCommand root, IReadOnlyList<string> args, CliIo io, CancellationToken ct)
     {
-        if (args is not [.., [':', .. var beginning]]) throw new UsageException($"{Name} is for the scripts of `actorbroker completion`");
+        if (args is not [.., [':', .. var prefix]]) throw new UsageException($"{Name} is for the scripts of `actorbroker completion`");
         string[] words = [.. args.SkipLast(1)];
         var (command, option, arguments) = Walk(root, words);
         var argument = command.Arguments.ElementAtOrDefault(arguments);
         var found = option is not null ? await ValuesAsync(option.HelpName, root, words[..^1], io, ct)
-            : beginning.StartsWith('-') || (command.Subcommands.Count == 0 && argument is null) ? Described(OptionsOf(root, command))
+            : prefix.StartsWith('-') || (command.Subcommands.Count == 0 && argument is null) ? Described(OptionsOf(root, command))
             : command.Subcommands.Count > 0 ? Described(command.Subcommands)
             : await ValuesAsync(argument!.Description == DeadLetterOptions.NameHelp ? DeadLetterOptions.NameHelp : argument.HelpName ?? argument.Name, root, words, io, ct);
         var output = new ByteOutput(io.Output);
-        foreach (var (name, about) in found.Where(each => each.Name.StartsWith(beginning, StringComparison.Ordinal) && each.Name == TextTable.Printable(each.Name)))
+        foreach (var (name, about) in found.Where(each => each.Name.StartsWith(prefix, StringComparison.Ordinal) && each.Name == TextTable.Printable(each.Name)))
         {
             output.WriteLine(about is null ? name : $"{name}\t{about}");
         }
@@ -58,8 +58,8 @@ internal static class Completer
         try
         {
             using var context = new CommandContext(root.Parse(ClusterWords(words)), io, isOffline: false, ct);
-            var patience = context.Admin.Options.RequestTimeout / 10;    // the prompt is blocked meanwhile
-            return (await NamesAsync(kind, context.Admin, patience, ct)).Select(name => (name, (string?)null));
+            var timeout = context.Admin.Options.RequestTimeout / 10;    // the prompt is blocked meanwhile
+            return (await NamesAsync(kind, context.Admin, timeout, ct)).Select(name => (name, (string?)null));
         }
         catch (Exception unknown) when (unknown is BrokerException or CliException or InvalidOperationException)
         {
@@ -75,14 +75,14 @@ internal static class Completer
         return [.. words.Where((word, at) => names.Contains(word.Split('=')[0]) || (at > 0 && names.Contains(words[at - 1])))];
     }
 
-    private static async Task<IEnumerable<string>> NamesAsync(string? kind, BrokerAdmin admin, TimeSpan patience, CancellationToken ct) => kind switch
+    private static async Task<IEnumerable<string>> NamesAsync(string? kind, BrokerAdmin admin, TimeSpan timeout, CancellationToken ct) => kind switch
     {
-        "TOPIC" or "topic" or "TOPIC[-PARTITION]" => (await admin.ListTopicsAsync(timeout: patience, ct: ct)).Select(topic => topic.Name),
-        DeadLetterOptions.NameHelp => (await admin.ListTopicsAsync(timeout: patience, ct: ct)).Select(topic => topic.Name).Where(DeadLetterAdmin.IsDeadLetterTopic),
-        "partition" => (await admin.ListTopicsAsync(timeout: patience, ct: ct)).SelectMany(topic => topic.Partitions, (topic, partition) => $"{topic.Name}-{partition.Number}"),
+        "TOPIC" or "topic" or "TOPIC[-PARTITION]" => (await admin.ListTopicsAsync(timeout: timeout, ct: ct)).Select(topic => topic.Name),
+        DeadLetterOptions.NameHelp => (await admin.ListTopicsAsync(timeout: timeout, ct: ct)).Select(topic => topic.Name).Where(DeadLetterAdmin.IsDeadLetterTopic),
+        "partition" => (await admin.ListTopicsAsync(timeout: timeout, ct: ct)).SelectMany(topic => topic.Partitions, (topic, partition) => $"{topic.Name}-{partition.Number}"),
         "KIND[,KIND]" => EventKinds.All,
-        "GROUP" or "group" => (await admin.ListGroupsAsync(patience, ct)).Select(group => group.GroupId),
-        "NODE" or "node" or "NODE[,NODE]" => (await admin.DescribeClusterAsync(patience, ct)).Nodes.Select(node => $"{node.Id}"),
+        "GROUP" or "group" => (await admin.ListGroupsAsync(timeout, ct)).Select(group => group.GroupId),
+        "NODE" or "node" or "NODE[,NODE]" => (await admin.DescribeClusterAsync(timeout, ct)).Nodes.Select(node => $"{node.Id}"),
         _ => [],
     };
 }

@@ -10,7 +10,7 @@ internal static class ConnectCommand
 {
     public static Command Create(CliIo io)
     {
-        var command = new Command("connect", "Manage source and sink connectors.") { ConnectorDesk.Group };
+        var command = new Command("connect", "Manage source and sink connectors.") { ConnectorAdmin.Group };
         Command[] all =
         [
             .. ConnectCreateCommand.All(io),
@@ -19,7 +19,7 @@ internal static class ConnectCommand
             Change(io, "resume", "Resume a paused connector.", ConnectorGoal.Run),
             Change(io, "restart", "Restart a connector from its offsets, optionally with new settings.", ConnectorGoal.Run),
             Delete(io),
-            Positions(io),
+            Offsets(io),
             Snapshot(io),
         ];
         Array.ForEach(all, command.Add);
@@ -31,10 +31,10 @@ internal static class ConnectCommand
     private static Command Change(CliIo io, string verb, string help, ConnectorGoal goal)
     {
         var name = Name();
-        return new Command(verb, help) { name, ConnectorDesk.Set }.Does(io, async context =>
+        return new Command(verb, help) { name, ConnectorAdmin.Set }.Does(io, async context =>
         {
-            var desk = await ConnectorDesk.OpenAsync(context);
-            await desk.ChangeAsync(await desk.FindAsync(context.Get(name)) with { Goal = goal });
+            var admin = await ConnectorAdmin.OpenAsync(context);
+            await admin.ChangeAsync(await admin.FindAsync(context.Get(name)) with { Goal = goal });
         });
     }
 
@@ -43,9 +43,9 @@ internal static class ConnectCommand
         var (name, force) = (Name(), Opt.Flag("--force", "Skip the cleanup at the source. A leftover replication slot fills the database's disk."));
         return new Command("delete", "Delete a connector, its offsets and its resources at the source. Its topics remain.") { name, force }.Does(io, async context =>
         {
-            var desk = await ConnectorDesk.OpenAsync(context);
-            var connector = await desk.FindAsync(context.Get(name));
-            await (context.Get(force) ? desk.Catalog.ForgetAsync(connector, context.Cancellation) : desk.DeleteAsync(connector));
+            var admin = await ConnectorAdmin.OpenAsync(context);
+            var connector = await admin.FindAsync(context.Get(name));
+            await (context.Get(force) ? admin.Catalog.ForgetAsync(connector, context.Cancellation) : admin.DeleteAsync(connector));
             context.Report($"connector {connector.Name} is deleted", new() { ["connector"] = connector.Name, ["deleted"] = true });
         });
     }
@@ -56,37 +56,37 @@ internal static class ConnectCommand
         var command = new Command("snapshot", "Read a PostgreSQL table again while its changes keep streaming.") { name, table };
         return command.Does(io, async context =>
         {
-            var desk = await ConnectorDesk.OpenAsync(context);
-            var connector = await desk.FindAsync(context.Get(name));
+            var admin = await ConnectorAdmin.OpenAsync(context);
+            var connector = await admin.FindAsync(context.Get(name));
             if (connector.Kind != "postgres") throw new CliException($"{connector} takes no snapshots: only postgres connectors do");
             if (connector.Goal != ConnectorGoal.Run) throw new CliException($"{connector} is not running: resume it first");
 
             // The revision changes with every update, so it distinguishes this request from earlier ones.
             var settings = connector.Settings.ToDictionary();
             settings[$"snapshot-request.{context.Get(table)}"] = connector.Revision;
-            await desk.ChangeAsync(connector with { Settings = settings });
+            await admin.ChangeAsync(connector with { Settings = settings });
         });
     }
 
-    private static Command Positions(CliIo io)
+    private static Command Offsets(CliIo io)
     {
         var (name, reset) = (Name(), Opt.Flag("--reset", "Reset the offsets, so that everything is delivered again."));
-        var command = new Command("offsets", "Show or reset a connector's offsets.") { name, reset, ConnectorDesk.Set };
+        var command = new Command("offsets", "Show or reset a connector's offsets.") { name, reset, ConnectorAdmin.Set };
         return command.AlsoNamed("positions").Does(io, async context =>
         {
-            if (!context.Get(reset) && context.Get(ConnectorDesk.Set) is [_, ..]) throw new UsageException("--set changes settings, together with --reset; single offsets cannot be set");
-            var desk = await ConnectorDesk.OpenAsync(context);
-            var connector = await desk.FindAsync(context.Get(name));
+            if (!context.Get(reset) && context.Get(ConnectorAdmin.Set) is [_, ..]) throw new UsageException("--set changes settings, together with --reset; single offsets cannot be set");
+            var admin = await ConnectorAdmin.OpenAsync(context);
+            var connector = await admin.FindAsync(context.Get(name));
             if (context.Get(reset))
             {
-                await desk.ChangeAsync(connector with { Lineage = "" });
+                await admin.ChangeAsync(connector with { Lineage = "" });
                 return;
             }
 
-            var positions = (await desk.Catalog.ReadPositionsAsync(connector, ct: context.Cancellation)).OrderBy(each => each.Key, StringComparer.Ordinal).ToList();
+            var offsets = (await admin.Catalog.ReadPositionsAsync(connector, ct: context.Cancellation)).OrderBy(each => each.Key, StringComparer.Ordinal).ToList();
             var table = new TextTable("OF", "POSITION");
-            positions.ForEach(each => table.Add(each.Key, each.Value));
-            context.List(table, positions, each => new() { ["of"] = each.Key, ["position"] = each.Value });
+            offsets.ForEach(each => table.Add(each.Key, each.Value));
+            context.List(table, offsets, each => new() { ["of"] = each.Key, ["position"] = each.Value });
         });
     }
 }

@@ -50,13 +50,13 @@ internal static class ConnectCreateCommand
             Required = each != TopicsOrAll && !PostgresOptions.Contains(each),
         });
         var command = new Command(kind, help);
-        foreach (var option in (Option[])[.. options.Values, name, ConnectorDesk.Set, Replace]) command.Add(option);
+        foreach (var option in (Option[])[.. options.Values, name, ConnectorAdmin.Set, Replace]) command.Add(option);
         command.Validators.Add(result =>
         {
             if (!options.TryGetValue("tables", out var tables) || result.GetResult(options["outbox"]) is not null) return;
             if (result.GetResult(tables) is null) result.AddError("Option '--tables' is required.");
         });
-        return command.Does(io, async context => await (await ConnectorDesk.OpenAsync(context)).CreateAsync(
+        return command.Does(io, async context => await (await ConnectorAdmin.OpenAsync(context)).CreateAsync(
             new(context.Get(name) ?? kind, kind, options.Where(each => context.Get(each.Value) is not null).ToDictionary(each => each.Key, each => context.Get(each.Value))),
             context.Get(Replace)));
     }
@@ -67,8 +67,8 @@ internal static class ConnectCreateCommand
         return new Command("create", "Create the connectors that a file describes.") { file, Replace }.Does(io, async context =>
         {
             var connectors = Read(context.Get(file));
-            var desk = await ConnectorDesk.OpenAsync(context);
-            foreach (var connector in connectors) await desk.CreateAsync(connector, context.Get(Replace));
+            var admin = await ConnectorAdmin.OpenAsync(context);
+            foreach (var connector in connectors) await admin.CreateAsync(connector, context.Get(Replace));
         });
     }
 

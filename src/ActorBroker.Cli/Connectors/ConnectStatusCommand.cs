@@ -15,23 +15,23 @@ internal static class ConnectStatusCommand
         var name = new Argument<string?>("NAME") { Description = "Only this connector.", Arity = ArgumentArity.ZeroOrOne };
         return new Command("status", "Show each connector's worker, lag and errors.") { name }.Does(io, async context =>
         {
-            var desk = await ConnectorDesk.OpenAsync(context);
-            var connectors = context.Get(name) is { } one ? [await desk.FindAsync(one)] : (await desk.Catalog.ListAsync(ct: context.Cancellation)).Values;
-            var statuses = await desk.Catalog.ReadStatusesAsync(context.Cancellation);
+            var admin = await ConnectorAdmin.OpenAsync(context);
+            var connectors = context.Get(name) is { } one ? [await admin.FindAsync(one)] : (await admin.Catalog.ListAsync(ct: context.Cancellation)).Values;
+            var statuses = await admin.Catalog.ReadStatusesAsync(context.Cancellation);
             var table = new TextTable("CONNECTOR", "KIND", "STATE", "WORKER", "LAG", "RECORDS", "DEAD LETTERS", "FAILURES");
             List<JsonObject> all = [];
-            List<string> troubles = [];
+            List<string> errors = [];
             foreach (var connector in connectors.OrderBy(connector => connector.Name, StringComparer.Ordinal))
             {
                 var status = ConnectorReports.CurrentStatus(connector, statuses, io.Clock);
                 var lag = status?.Lag is not { } behind ? "-" : behind.Unit == "bytes" ? Words.Size(behind.Amount) : $"{behind.Amount} {behind.Unit}";
                 table.Add(connector.Name, connector.Kind, Toned.State(StateOf(connector, status)), status?.Worker, lag, status?.Records, status?.DeadLetters, status?.Failures);
                 all.Add(ToJson(connector, status));
-                troubles.AddRange(new[] { status?.Error, status?.Lag?.Alarm }.OfType<string>().Distinct().Select(trouble => $"{connector.Name}: {trouble}"));
+                errors.AddRange(new[] { status?.Error, status?.Lag?.Alarm }.OfType<string>().Distinct().Select(error => $"{connector.Name}: {error}"));
             }
 
             context.List(table, all, json => json);
-            if (!context.IsJson) troubles.ForEach(trouble => context.Output.WriteLine(trouble));
+            if (!context.IsJson) errors.ForEach(error => context.Output.WriteLine(error));
         });
     }
 

@@ -35,7 +35,7 @@ internal sealed class DeadLetterOptions
     public static async Task<string> TopicAsync(CommandContext context, string name)
     {
         var topics = (await context.Admin.ListTopicsAsync(ct: context.Cancellation)).Select(topic => topic.Name).ToHashSet(StringComparer.Ordinal);
-        return topics.Intersect([RetryTopics.DeadLettersOf(name), name + OwnNames.DeadLettersSuffix]).ToArray() switch
+        return topics.Intersect([RetryTopics.DeadLettersOf(name), name + InternalNames.DeadLettersSuffix]).ToArray() switch
         {
             [var one] => one,
             [var one, var other] => throw new CliException($"there are {one} and {other}: name one of them"),

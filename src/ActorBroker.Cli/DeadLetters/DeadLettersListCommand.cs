@@ -14,24 +14,24 @@ internal static class DeadLettersListCommand
 
     public static Command Create(CliIo io)
     {
-        var (name, which) = (DeadLetterOptions.Name(ArgumentArity.ZeroOrOne), new DeadLetterOptions());
+        var (name, selection) = (DeadLetterOptions.Name(ArgumentArity.ZeroOrOne), new DeadLetterOptions());
         var byReason = Opt.Flag("--by-reason", "Count the dead letters by reason.");
         var count = Opt.Number("--count", $"Maximum number to list. Default: {RowsByDefault}, or all with --json.", "N", 1, RowsMax);
-        var command = new Command("list", "List the dead-letter topics, or the records in one.") { name, which.Reason, which.Key, which.Since, which.Replayed, byReason, count };
+        var command = new Command("list", "List the dead-letter topics, or the records in one.") { name, selection.Reason, selection.Key, selection.Since, selection.Replayed, byReason, count };
         return command.Does(io, async context =>
         {
-            var filter = which.Filter(context);
-            if (context.Get(name) is not { } said)
+            var filter = selection.Filter(context);
+            if (context.Get(name) is not { } given)
             {
                 var isNarrowed = filter != new DeadLetterFilter() || context.Get(byReason) || context.Get(count) is not null;
                 await (isNarrowed ? throw new UsageException("a name is required: give a group, stream or connector") : ListTopicsAsync(context));
                 return;
             }
 
-            var topic = await DeadLetterOptions.TopicAsync(context, said);
+            var topic = await DeadLetterOptions.TopicAsync(context, given);
             await (context.Get(byReason) ? ListReasonsAsync(context, topic, filter)
-                : context.IsJson ? WriteLettersAsync(context, topic, filter, (int?)context.Get(count))
-                : ListLettersAsync(context, topic, filter, (int?)context.Get(count) ?? RowsByDefault));
+                : context.IsJson ? WriteJsonAsync(context, topic, filter, (int?)context.Get(count))
+                : WriteTableAsync(context, topic, filter, (int?)context.Get(count) ?? RowsByDefault));
         });
     }
 
@@ -55,7 +55,7 @@ internal static class DeadLettersListCommand
         }
     }
 
-    private static async Task WriteLettersAsync(CommandContext context, string topic, DeadLetterFilter filter, int? count)
+    private static async Task WriteJsonAsync(CommandContext context, string topic, DeadLetterFilter filter, int? count)
     {
         await foreach (var letter in context.Admin.ReadDeadLettersAsync(topic, filter, context.Cancellation).Take(count ?? int.MaxValue))
         {
@@ -64,7 +64,7 @@ internal static class DeadLettersListCommand
         }
     }
 
-    private static async Task ListLettersAsync(CommandContext context, string topic, DeadLetterFilter filter, int count)
+    private static async Task WriteTableAsync(CommandContext context, string topic, DeadLetterFilter filter, int count)
     {
         var table = new TextTable("ID", "FAILED AT", "ORIGIN", "KEY", "ATTEMPTS", "REASON");
         var rows = 0;

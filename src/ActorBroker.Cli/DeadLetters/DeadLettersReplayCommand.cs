@@ -13,7 +13,7 @@ internal sealed class DeadLettersReplayCommand
     private const int ValueBytesMax = 100 * ByteSizes.MiB;
     private readonly Argument<string> _name = DeadLetterOptions.Name(ArgumentArity.ExactlyOne);
     private readonly Argument<string[]> _ids = new("ID") { Description = "PARTITION@OFFSET of dead letters, as shown by list.", Arity = ArgumentArity.ZeroOrMore };
-    private readonly DeadLetterOptions _which = new();
+    private readonly DeadLetterOptions _selection = new();
     private readonly Option<bool> _all = Opt.Flag("--all", "All dead letters that have not been replayed.");
     private readonly Option<string?> _to = Opt.Text("--to", "Target topic, visible to all its consumers. Default: the group's retry topic.", "TOPIC");
     private readonly Option<string?> _key = Opt.Text("--set-key", "Replace the key of a single dead letter.", "KEY");
@@ -26,21 +26,21 @@ internal sealed class DeadLettersReplayCommand
         var it = new DeadLettersReplayCommand();
         return new Command("replay", "Replay dead letters, optionally edited.")
         {
-            it._name, it._ids, it._all, it._which.Reason, it._which.Key, it._which.Since, it._which.Replayed, it._to, it._key, it._value, it._valueFile, it._headers,
+            it._name, it._ids, it._all, it._selection.Reason, it._selection.Key, it._selection.Since, it._selection.Replayed, it._to, it._key, it._value, it._valueFile, it._headers,
         }.Does(io, it.RunAsync);
     }
 
     private async Task RunAsync(CommandContext context)
     {
         DeadLetterId[] ids = [.. (context.Get(_ids) ?? []).Select(DeadLetterOptions.IdOf).Distinct()];
-        var filter = _which.Filter(context);
+        var filter = _selection.Filter(context);
         var isNarrowed = filter with { WithReplayed = false } != new DeadLetterFilter();
         var isEdited = (context.Get(_key) ?? context.Get(_value) ?? context.Get(_valueFile)) is not null || context.Get(_headers) is [_, ..];
         if (ids.Length > 0 == (isNarrowed || context.Get(_all))) throw new UsageException("no dead letters selected: give either their ids, or --all, --reason, --key or --since");
         if (isEdited && ids.Length != 1) throw new UsageException("dead letters are edited one at a time: give one id");
         if (context.Get(_value) is not null && context.Get(_valueFile) is not null) throw new UsageException("--set-value and --set-value-from: give one of them");
 
-        if (Opt.Pairs(_headers.Name, context.Get(_headers)).Select(header => header.Key).FirstOrDefault(name => !TextHeaders.IsOwn(new RecordHeader(name, null))) is { } taken)
+        if (Opt.Pairs(_headers.Name, context.Get(_headers)).Select(header => header.Key).FirstOrDefault(name => !TextHeaders.IsApplicationHeader(new RecordHeader(name, null))) is { } taken)
         {
             throw new UsageException($"--set-header {taken}: a dead letter is replayed at once, and without the delay, retry and dead-letter headers");
         }
@@ -105,6 +105,6 @@ internal sealed class DeadLettersReplayCommand
     {
         private readonly Progress _progress = new(io);
 
-        public void Report(long value) => _progress.Tell($"{Words.Count(value, "dead letter")} replayed");
+        public void Report(long value) => _progress.Report($"{Words.Count(value, "dead letter")} replayed");
     }
 }

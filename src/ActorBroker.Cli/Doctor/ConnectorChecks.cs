@@ -12,7 +12,7 @@ internal static class ConnectorChecks
 
     /// <param name="client">Called only if the cluster has connectors, because starting a client takes a moment.</param>
     public static async Task<IEnumerable<Finding>> FindAsync(
-        Func<Task<BrokerClient>> client, ClusterLoad load, TimeProvider clock, CancellationToken ct)
+        Func<Task<BrokerClient>> client, ClusterSample load, TimeProvider clock, CancellationToken ct)
     {
         List<Finding> findings = [];
         foreach (var group in ConnectorReports.WorkerGroups(load.State.Topics.Select(topic => topic.Name)))

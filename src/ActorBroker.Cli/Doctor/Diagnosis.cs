@@ -11,7 +11,7 @@ internal static class Diagnosis
     /// <param name="client">See <see cref="ConnectorChecks.FindAsync"/>.</param>
     /// <param name="deadLetters">Replaces that check, which reads every dead letter, with a caching one.</param>
     public static async Task<IEnumerable<Finding>> FindAsync(
-        BrokerAdmin admin, Func<Task<BrokerClient>> client, ClusterLoad load, CancellationToken ct,
+        BrokerAdmin admin, Func<Task<BrokerClient>> client, ClusterSample load, CancellationToken ct,
         Func<Task<IEnumerable<Finding>>>? deadLetters = null)
     {
         var groups = new GroupChecks(admin, load, ct);
@@ -22,12 +22,12 @@ internal static class Diagnosis
                 if (load.State.Topics.Count > 0) configs = await admin.DescribeConfigsAsync([.. load.State.Topics.Select(topic => topic.Name)], ct: ct);
                 return [];
             }),
-            CheckAsync("disks", () => load.Figures.Count > 0
+            CheckAsync("disks", () => load.Metrics.Count > 0
                 ? Task.FromResult<IEnumerable<Finding>>([])
                 : throw new CliException("no node reports metrics to this client; an ActorBroker node does with Describe on the cluster")),
-            CheckAsync("committed offsets", groups.OfPositionsAsync),
-            CheckAsync("members of groups", () => load.Silent.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not respond")),
-            CheckAsync("transactions", () => load.Silent.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not respond")),
+            CheckAsync("committed offsets", groups.OfCommittedOffsetsAsync),
+            CheckAsync("members of groups", () => load.Unresponsive.Count == 0 ? groups.OfMembersAsync() : throw new CliException("a node does not respond")),
+            CheckAsync("transactions", () => load.Unresponsive.Count == 0 ? groups.OfTransactionsAsync() : throw new CliException("a node does not respond")),
             CheckAsync("share groups", new ShareChecks(admin, load, ct).FindAsync),
             CheckAsync("connectors", () => ConnectorChecks.FindAsync(client, load, admin.Options.Clock, ct)),
             CheckAsync("dead letters", deadLetters ?? groups.OfDeadLettersAsync));

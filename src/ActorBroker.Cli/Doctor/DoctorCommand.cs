@@ -22,7 +22,7 @@ internal static class DoctorCommand
             all,
         }.Does(io, async context =>
         {
-            var load = await ClusterLoad.ReadAsync(context.Admin, context.Cancellation);
+            var load = await ClusterSample.ReadAsync(context.Admin, context.Cancellation);
             var found = await Diagnosis.FindAsync(context.Admin, context.ClientAsync, load, context.Cancellation);
             Finding[] findings = [.. found.OrderBy(finding => finding.Severity)];
             if (context.IsJson) WriteJson(context, findings);
@@ -54,7 +54,7 @@ internal static class DoctorCommand
         }
     }
 
-    private static void WriteText(CommandContext context, ClusterLoad load, Finding[] findings, int ofAKindMax)
+    private static void WriteText(CommandContext context, ClusterSample load, Finding[] findings, int ofAKindMax)
     {
         var (output, palette) = (context.Output, context.Output.Palette);
         foreach (var kind in findings.GroupBy(finding => (finding.Severity, finding.Check)))
@@ -74,8 +74,8 @@ internal static class DoctorCommand
         var (problems, warnings) = (findings.Count(finding => finding.Severity == Severity.Problem), findings.Count(finding => finding.Severity == Severity.Warning));
         var verdict = findings.Length == 0 ? "nothing to change" : $"{Words.Count(problems, "problem")}, {Words.Count(warnings, "warning")}";
         if (findings.Count(finding => finding.Check == Diagnosis.NotChecked) is > 0 and var open) verdict += $", {Words.Count(open, "check")} not made";
-        var groups = load.Groups.Select(group => group.GroupId).Union(load.Positions.Select(position => position.GroupId)).Count();
+        var groups = load.Groups.Select(group => group.GroupId).Union(load.CommittedOffsets.Select(position => position.GroupId)).Count();
         output.WriteLine($"{Words.Count(load.State.Cluster.Nodes.Length, "node")}, {Words.Count(load.State.Topics.Count(topic => !topic.IsInternal), "topic")}, "
-            + $"{(load.Silent.Count > 0 ? "not all groups known" : Words.Count(groups, "group"))}: {palette.Paint(verdict, problems > 0 ? Tone.Bad : warnings > 0 ? Tone.Warning : Tone.Good)}");
+            + $"{(load.Unresponsive.Count > 0 ? "not all groups known" : Words.Count(groups, "group"))}: {palette.Paint(verdict, problems > 0 ? Tone.Bad : warnings > 0 ? Tone.Warning : Tone.Good)}");
     }
 }

@@ -7,7 +7,7 @@ using static ActorBroker.Cli.Doctor.Severity;
 namespace ActorBroker.Cli.Doctor;
 
 /// <summary>The checks of consumer groups and what blocks them. Only partitions with consumer lag are queried further.</summary>
-internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, CancellationToken ct)
+internal sealed class GroupChecks(BrokerAdmin admin, ClusterSample load, CancellationToken ct)
 {
     private const int GroupsAtOnce = 16;
 
@@ -16,23 +16,23 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
 
     private readonly PositionFigures[] _behind = Behind(load);
 
-    public async Task<IEnumerable<Finding>> OfPositionsAsync()
+    public async Task<IEnumerable<Finding>> OfCommittedOffsetsAsync()
     {
         if (_behind.Length == 0) return [];
-        var starts = await admin.OffsetsAsync([.. _behind.Select(position => position.Partition)], OffsetSpec.Earliest, ct: ct);
+        var starts = await admin.OffsetsAsync([.. _behind.Select(committed => committed.Partition)], OffsetSpec.Earliest, ct: ct);
         var empty = load.Groups.Where(group => group.State == "Empty").Select(group => group.GroupId).ToHashSet();
         List<Finding> findings = [];
-        foreach (var positions in _behind.GroupBy(position => (position.GroupId, position.Partition.Topic)))
+        foreach (var offsets in _behind.GroupBy(committed => (committed.GroupId, committed.Partition.Topic)))
         {
-            var (group, topic) = positions.Key;
-            if (positions.Sum(position => Math.Max(0, starts[position.Partition].Offset.Value - position.Offset)) is > 0 and var lost)
+            var (group, topic) = offsets.Key;
+            if (offsets.Sum(committed => Math.Max(0, starts[committed.Partition].Offset.Value - committed.Offset)) is > 0 and var lost)
             {
                 findings.Add(new(Warning, "records-missed", group, $"{topic} has deleted up to {Words.Count(lost, "record")} that group {group} had not read",
                     "keep records longer, or read sooner; its retention is shown by", "topics", "describe", topic));
             }
             else if (empty.Contains(group) && RetryTopics.GroupOf(topic) is null)    // delayed records occupy offsets that no committed offset passes
             {
-                findings.Add(new(Advice, "nobody-reads", group, $"group {group} has no members, and is {Words.Count(positions.Sum(load.LagOf) ?? 0, "record")} behind in {topic}",
+                findings.Add(new(Advice, "nobody-reads", group, $"group {group} has no members, and is {Words.Count(offsets.Sum(load.LagOf) ?? 0, "record")} behind in {topic}",
                     "start its consumers; if it is not needed any more", "groups", "delete", group));
             }
         }
@@ -44,9 +44,9 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
     {
         var topics = load.State.Topics.ToDictionary(topic => topic.Name, topic => topic.Partitions.Length);
         List<Finding> findings = [];
-        foreach (var some in load.Groups.Where(group => group is { State: "Stable", ProtocolType: "consumer" }).Chunk(GroupsAtOnce))
+        foreach (var chunk in load.Groups.Where(group => group is { State: "Stable", ProtocolType: "consumer" }).Chunk(GroupsAtOnce))
         {
-            foreach (var group in await Task.WhenAll(some.Select(group => admin.DescribeGroupAsync(group.GroupId, ct: ct))))
+            foreach (var group in await Task.WhenAll(chunk.Select(group => admin.DescribeGroupAsync(group.GroupId, ct: ct))))
             {
                 findings.AddRange(OfMembers(group, topics));
             }
@@ -76,7 +76,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
 
     public async Task<IEnumerable<Finding>> OfTransactionsAsync()
     {
-        var old = await admin.ListTransactionsAsync(LongTransaction, ct: ct).IfServedAsync() ?? [];
+        var old = await admin.ListTransactionsAsync(LongTransaction, ct: ct).IfSupportedAsync() ?? [];
         List<Finding> findings =
         [
             .. old.Where(transaction => transaction.State == "Ongoing").Select(transaction => new Finding(
@@ -84,7 +84,7 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
                 $"a transaction of {transaction.TransactionalId} is open for more than {LongTransaction.TotalMinutes} minutes: it blocks read_committed consumers",
                 "if its producer is stuck, fence it", "transactions", "abort", transaction.TransactionalId)),
         ];
-        var hanging = _behind.Length == 0 ? null : await OpenTransactions.ReadAsync(admin, [.. _behind.Select(position => position.Partition).Distinct()], ct).IfServedAsync();
+        var hanging = _behind.Length == 0 ? null : await OpenTransactions.ReadAsync(admin, [.. _behind.Select(committed => committed.Partition).Distinct()], ct).IfSupportedAsync();
         findings.AddRange((hanging?.Hanging ?? []).Select(producer => producer.Partition.Topic).Distinct().Select(topic => new Finding(
             Problem, "hanging-transaction", topic, $"a transaction is open in {topic} that no coordinator will end: it blocks read_committed consumers indefinitely",
             "abort it", "transactions", "hanging", topic, "--abort")));
@@ -102,9 +102,9 @@ internal sealed class GroupChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
                 "see why, fix that, and replay them", "dead-letters", "list", topic.Name, "--by-reason"));
     }
 
-    private static PositionFigures[] Behind(ClusterLoad load)
+    private static PositionFigures[] Behind(ClusterSample load)
     {
         var reachable = load.Reachable();
-        return [.. load.Positions.Where(position => load.LagOf(position) > 0 && reachable.Contains(position.Partition))];
+        return [.. load.CommittedOffsets.Where(committed => load.LagOf(committed) > 0 && reachable.Contains(committed.Partition))];
     }
 }

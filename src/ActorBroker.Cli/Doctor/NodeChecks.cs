@@ -11,7 +11,7 @@ internal static class NodeChecks
 {
     private static readonly TimeSpan UploadLagMax = TimeSpan.FromMinutes(5);
 
-    public static IEnumerable<Finding> Of(ClusterLoad load, ClientSecurity security)
+    public static IEnumerable<Finding> Of(ClusterSample load, ClientSecurity security)
     {
         var cluster = load.State.Cluster;
         if (cluster.Controller == NodeId.None)
@@ -37,7 +37,7 @@ internal static class NodeChecks
 
     private static bool IsLocal(string host) => host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
-    private static IEnumerable<Finding> OfNode(ClusterLoad load, NodeDescription node)
+    private static IEnumerable<Finding> OfNode(ClusterSample load, NodeDescription node)
     {
         var (id, name) = ($"{node.Id}", $"node {node.Id} ({node.Host}:{node.Port})");
         if (node.IsFenced)
@@ -45,9 +45,9 @@ internal static class NodeChecks
             yield return new(Problem, "node-away", id, $"{name} is offline", "start it; if it does not come back, decommission it",
                 "cluster", "decommission", id, "--wait");
         }
-        else if (load.Silent.TryGetValue(node.Id, out var silence))
+        else if (load.Unresponsive.TryGetValue(node.Id, out var failure))
         {
-            yield return new(Problem, "node-silent", id, $"{name} is in the cluster, but does not respond to this client: {silence.TrimEnd('.')}",
+            yield return new(Problem, "node-silent", id, $"{name} is in the cluster, but does not respond to this client: {failure.TrimEnd('.')}",
                 "it has just stopped, or advertises an address that clients cannot reach; check again", "cluster", "nodes");
         }
         else if (load.State.Draining.Contains(node.Id) && !load.State.Partitions.Any(each => each.Partition.Replicas.Contains(node.Id)))
@@ -55,44 +55,44 @@ internal static class NodeChecks
             yield return new(Advice, "node-drained", id, $"{name} is drained, and holds nothing", "stop it, or return it to service", "cluster", "drain", id, "--undo");
         }
 
-        if (!load.Figures.TryGetValue(node.Id, out var figures)) yield break;
-        if (figures.Disk is { } disk && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10)) yield return OfDisk(load, id, name, disk, figures);
-        if (OfUploads(id, name, figures) is { } uploads)
+        if (!load.Metrics.TryGetValue(node.Id, out var metrics)) yield break;
+        if (metrics.Disk is { } disk && (disk.IsFull || disk.FreeBytes < disk.Bytes / 10)) yield return OfDisk(load, id, name, disk, metrics);
+        if (OfUploads(id, name, metrics) is { } uploads)
         {
             yield return uploads;
         }
 
-        if (figures.ClockProblem is { } clock)
+        if (metrics.ClockProblem is { } clock)
         {
             yield return new(Warning, "clock", id, clock, "check the time synchronization (NTP) of the machines, and check again", "doctor");
         }
 
-        foreach (var lost in OfLostObjects(figures))
+        foreach (var lost in OfLostObjects(metrics))
         {
             yield return lost;
         }
 
-        if (figures.Disk?.IsFull != true && figures.Topics.Sum(topic => topic.Replicas.Count(replica => replica.IsFenced)) is > 0 and var fenced)
+        if (metrics.Disk?.IsFull != true && metrics.Topics.Sum(topic => topic.Replicas.Count(replica => replica.IsFenced)) is > 0 and var failed)
         {
-            yield return new(Problem, "storage-error", id, $"{name} has taken {Words.Count(fenced, "partition")} offline after a storage error",
+            yield return new(Problem, "storage-error", id, $"{name} has taken {Words.Count(failed, "partition")} offline after a storage error",
                 "its log says which; fix the disk and restart it, or drain the node", "cluster", "drain", id, "--wait");
         }
     }
 
-    private static IEnumerable<Finding> OfLostObjects(NodeFigures figures) =>
-        from topic in figures.Topics
+    private static IEnumerable<Finding> OfLostObjects(NodeFigures metrics) =>
+        from topic in metrics.Topics
         from replica in topic.Replicas
         where replica.LostObject is not null
         select new Finding(
             Problem, "object-lost", topic.Name, $"{topic.Name}-{replica.Partition} has records that cannot be read: {replica.LostObject}",
             "its consumers stop there; the leader notices by itself when the object is back or the records are deleted", "doctor");
 
-    private static Finding? OfUploads(string id, string name, NodeFigures figures)
+    private static Finding? OfUploads(string id, string name, NodeFigures metrics)
     {
-        var replicas = figures.Topics.SelectMany(topic => topic.Replicas).DefaultIfEmpty().ToArray();
+        var replicas = metrics.Topics.SelectMany(topic => topic.Replicas).DefaultIfEmpty().ToArray();
         var (lag, pending) = (replicas.Max(replica => replica.UploadLag), replicas.Sum(replica => replica.UploadPendingBytes));
         var backlog = $"{Words.Size(pending)} not uploaded, {lag.TotalSeconds:0} s overdue";
-        return figures.ObjectStoreProblem is { } problem
+        return metrics.ObjectStoreProblem is { } problem
             ? new(Problem, "object-store", id, $"{name} cannot update the object store ({backlog}): {problem}",
                 "local data is kept meanwhile, and fills the disk; fix the store or broker.object-store, and check again", "doctor")
             : lag <= UploadLagMax ? null
@@ -100,12 +100,12 @@ internal static class NodeChecks
                 "the object store is slower than the producers; compare its bandwidth with their traffic", "top");
     }
 
-    private static Finding OfDisk(ClusterLoad load, string id, string name, DiskFigures disk, NodeFigures figures)
+    private static Finding OfDisk(ClusterSample load, string id, string name, DiskFigures disk, NodeFigures metrics)
     {
         var text = $"{name} has {Words.Size(disk.FreeBytes)} of {Words.Size(disk.Bytes)} free{(disk.IsFull ? ", and refuses producers" : "")}";
         var (severity, check) = disk.IsFull ? (Problem, "disk-full") : (Warning, "disk-nearly-full");
         var own = load.State.Topics.Where(topic => !topic.IsInternal).Select(topic => topic.Name).ToHashSet();
-        var largest = figures.Topics.Where(topic => own.Contains(topic.Name)).MaxBy(topic => topic.Replicas.Sum(replica => replica.Bytes));
+        var largest = metrics.Topics.Where(topic => own.Contains(topic.Name)).MaxBy(topic => topic.Replicas.Sum(replica => replica.Bytes));
         var bytes = largest?.Replicas.Sum(replica => replica.Bytes) ?? 0;
 
         // Suggest deleting records only if that frees significant space.

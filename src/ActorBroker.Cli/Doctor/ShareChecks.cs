@@ -6,16 +6,16 @@ using ActorBroker.Messages.Delivery;
 namespace ActorBroker.Cli.Doctor;
 
 /// <summary>The checks of share groups. <see cref="GroupChecks"/> covers their lag and their dead letters.</summary>
-internal sealed class ShareChecks(BrokerAdmin admin, ClusterLoad load, CancellationToken ct)
+internal sealed class ShareChecks(BrokerAdmin admin, ClusterSample load, CancellationToken ct)
 {
     private const int GroupsAtOnce = 16;
 
     public async Task<IEnumerable<Finding>> FindAsync()
     {
         List<Finding> findings = [];
-        foreach (var some in load.Groups.Where(group => group.Type == ShareGroupAdmin.ProtocolType).Chunk(GroupsAtOnce))
+        foreach (var chunk in load.Groups.Where(group => group.Type == ShareGroupAdmin.ProtocolType).Chunk(GroupsAtOnce))
         {
-            findings.AddRange((await Task.WhenAll(some.Select(group => FindAsync(group.GroupId)))).SelectMany(each => each));
+            findings.AddRange((await Task.WhenAll(chunk.Select(group => FindAsync(group.GroupId)))).SelectMany(each => each));
         }
 
         return findings;
@@ -32,7 +32,7 @@ internal sealed class ShareChecks(BrokerAdmin admin, ClusterLoad load, Cancellat
 
         // A node reports the start offset plus the finished records after it.
         var offsets = await admin.ShareGroupOffsetsAsync(group, ct: ct);
-        foreach (var progress in load.Positions.Where(each => each.GroupId == group))
+        foreach (var progress in load.CommittedOffsets.Where(each => each.GroupId == group))
         {
             if (offsets.TryGetValue(progress.Partition, out var at) && progress.Offset - at.Start.Value >= window * 0.9)
             {

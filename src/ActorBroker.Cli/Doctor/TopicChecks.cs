@@ -13,7 +13,7 @@ internal static class TopicChecks
     private const string MinInSync = "min.insync.replicas";
 
     /// <param name="configs">The settings by topic, as far as they could be read.</param>
-    public static IEnumerable<Finding> Of(ClusterLoad load, IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs)
+    public static IEnumerable<Finding> Of(ClusterSample load, IReadOnlyDictionary<string, IReadOnlyList<ConfigEntry>> configs)
     {
         var state = load.State;
         if (state.Cluster.Controller == NodeId.None)
@@ -25,16 +25,16 @@ internal static class TopicChecks
         }
 
         var names = state.Topics.Select(topic => topic.Name).ToHashSet();
-        var moving = state.Moves.Select(move => move.Partition.Topic).ToHashSet();
+        var moving = state.Reassignments.Select(move => move.Partition.Topic).ToHashSet();
         foreach (var topic in state.Topics)
         {
-            var least = int.TryParse(Setting(topic, MinInSync), CultureInfo.InvariantCulture, out var number) ? number : 1;
-            foreach (var finding in OfService(load, topic, least, moving.Contains(topic.Name)).Concat(OfSettings(state, topic, least))) yield return finding;
+            var minInSync = int.TryParse(Setting(topic, MinInSync), CultureInfo.InvariantCulture, out var number) ? number : 1;
+            foreach (var finding in OfAvailability(load, topic, minInSync, moving.Contains(topic.Name)).Concat(OfSettings(state, topic, minInSync))) yield return finding;
             if (Setting(topic, DeliverySettingNames.RetryDelays) is { Length: > 0 } && RetryTopics.GroupOf(topic.Name) is { } group
-                && RetryTopics.DeadLettersOf(group) is var letters && !names.Contains(letters))
+                && RetryTopics.DeadLettersOf(group) is var deadLetters && !names.Contains(deadLetters))
             {
-                yield return new(Problem, "no-dead-letter-topic", topic.Name, $"{letters} is missing, so group {group} cannot retry records",
-                    "create it", "topics", "create", letters, "--config", "retention.ms=-1");
+                yield return new(Problem, "no-dead-letter-topic", topic.Name, $"{deadLetters} is missing, so group {group} cannot retry records",
+                    "create it", "topics", "create", deadLetters, "--config", "retention.ms=-1");
             }
         }
 
@@ -49,7 +49,7 @@ internal static class TopicChecks
 
     private static bool HasNoMajority(PartitionDescription partition, HashSet<NodeId> absent) => 2 * partition.Replicas.Count(absent.Contains) >= partition.Replicas.Length;
 
-    private static IEnumerable<Finding> OfOffline(ClusterLoad load, TopicDescription topic, Func<PartitionDescription, bool> isOffline)
+    private static IEnumerable<Finding> OfOffline(ClusterSample load, TopicDescription topic, Func<PartitionDescription, bool> isOffline)
     {
         var offline = topic.Partitions.Where(isOffline).ToArray();
         if (offline.Length > 0 && load.State.LostTopics[topic.Name].ToArray() is [_, ..] emptied)
@@ -60,29 +60,29 @@ internal static class TopicChecks
         }
         else if (offline.Length > 0)
         {
-            var away = load.Absent.Where(node => offline.Any(partition => partition.Replicas.Contains(node))).ToArray();
+            var down = load.Absent.Where(node => offline.Any(partition => partition.Replicas.Contains(node))).ToArray();
             yield return new(Problem, "offline", topic.Name, $"no leader for {PartOf(topic, offline.Length)}",
-                away.Length > 0 ? $"start {Words.Nodes(away)}; the replicas are shown by" : "their nodes are online; if this persists, inspect the remaining replicas",
-                away.Length > 0 ? ["topics", "describe", topic.Name] : ["cluster", "describe"]);
+                down.Length > 0 ? $"start {Words.Nodes(down)}; the replicas are shown by" : "their nodes are online; if this persists, inspect the remaining replicas",
+                down.Length > 0 ? ["topics", "describe", topic.Name] : ["cluster", "describe"]);
         }
     }
 
-    private static IEnumerable<Finding> OfService(ClusterLoad load, TopicDescription topic, int least, bool isMoving)
+    private static IEnumerable<Finding> OfAvailability(ClusterSample load, TopicDescription topic, int minInSync, bool isReassigning)
     {
         foreach (var finding in OfOffline(load, topic, partition => partition.Leader == NodeId.None)) yield return finding;
         var led = topic.Partitions.Where(partition => partition.Leader != NodeId.None).ToArray();
-        if (led.Count(partition => partition.InSync.Length < Math.Min(least, partition.Replicas.Length)) is > 0 and var refusing)
+        if (led.Count(partition => partition.InSync.Length < Math.Min(minInSync, partition.Replicas.Length)) is > 0 and var refusing)
         {
-            yield return new(Problem, "too-few-in-sync", topic.Name, $"{PartOf(topic, refusing)}: fewer than {least} replicas are in sync, and producers with acks=all are refused",
+            yield return new(Problem, "too-few-in-sync", topic.Name, $"{PartOf(topic, refusing)}: fewer than {minInSync} replicas are in sync, and producers with acks=all are refused",
                 "start the nodes that are down; or lower min.insync.replicas", "topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, led.Min(each => each.InSync.Length))}");
         }
         else if (led.Count(partition => partition.InSync.Length < partition.Replicas.Length) is > 0 and var lagging)
         {
-            yield return new(isMoving ? Advice : Warning, "under-replicated", topic.Name, $"{PartOf(topic, lagging)}: a replica is {(isMoving ? "being reassigned" : "offline or lagging")}",
+            yield return new(isReassigning ? Advice : Warning, "under-replicated", topic.Name, $"{PartOf(topic, lagging)}: a replica is {(isReassigning ? "being reassigned" : "offline or lagging")}",
                 "see which, and start its node if it is down", "topics", "describe", topic.Name);
         }
 
-        if (!isMoving && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader
+        if (!isReassigning && led.Count(partition => partition.Replicas is [var first, ..] && first != partition.Leader
             && partition.InSync.Contains(first) && CouldLead(first)) is > 0 and var other)
         {
             yield return new(Advice, "leader-not-preferred", topic.Name, $"{PartOf(topic, other)}: not led by the preferred node, so that the load is uneven",
@@ -90,23 +90,23 @@ internal static class TopicChecks
         }
 
         // A node whose disk is full transfers its leaderships on purpose. One that has just failed is still in the ISR.
-        bool CouldLead(NodeId node) => !load.Absent.Contains(node) && load.Figures.GetValueOrDefault(node)?.Disk?.IsFull != true;
+        bool CouldLead(NodeId node) => !load.Absent.Contains(node) && load.Metrics.GetValueOrDefault(node)?.Disk?.IsFull != true;
     }
 
     private static string PartOf(TopicDescription topic, int count) =>
         count == topic.Partitions.Length ? topic.Name : $"{count} of {topic.Partitions.Length} partitions of {topic.Name}";
 
-    private static IEnumerable<Finding> OfSettings(ClusterState state, TopicDescription topic, int least)
+    private static IEnumerable<Finding> OfSettings(ClusterState state, TopicDescription topic, int minInSync)
     {
-        var replicas = topic.Partitions.Select(partition => partition.Replicas.Length).DefaultIfEmpty(least).Min();
+        var replicas = topic.Partitions.Select(partition => partition.Replicas.Length).DefaultIfEmpty(minInSync).Min();
         string[] lower = ["topics", "alter", topic.Name, "--config", $"{MinInSync}={Math.Max(1, Math.Min(replicas - 1, (replicas / 2) + 1))}"];
-        if (least > replicas)
+        if (minInSync > replicas)
         {
             yield return new(Problem, "min-in-sync-unreachable", topic.Name,
-                $"{topic.Name} has {Words.Count(replicas, "replica")} and {MinInSync}={least}: writes get fewer copies than configured",
+                $"{topic.Name} has {Words.Count(replicas, "replica")} and {MinInSync}={minInSync}: writes get fewer copies than configured",
                 "lower it to the replication factor", lower);
         }
-        else if (least == replicas && replicas >= 3)
+        else if (minInSync == replicas && replicas >= 3)
         {
             yield return new(Warning, "min-in-sync-all", topic.Name, $"{topic.Name} needs all {replicas} replicas for a write with acks=all: each restart of a node stops producers",
                 "require only a majority", lower);

@@ -5,20 +5,20 @@ namespace ActorBroker.Cli.Input;
 /// <summary>Reads a password from the terminal without echo, or from the first line of standard input. Other users could see it on a command line.</summary>
 internal static class PasswordInput
 {
-    private const int LettersMax = 1000;
+    private const int LengthMax = 1000;
 
     /// <exception cref="CliException">The password is empty.</exception>
-    public static async Task<string> ReadAsync(CliIo io, string whose, CancellationToken cancellation)
+    public static async Task<string> ReadAsync(CliIo io, string user, CancellationToken cancellation)
     {
         if (io.IsTyped)
         {
-            await io.Error.WriteAsync($"password of {whose}: ".AsMemory(), cancellation);
+            await io.Error.WriteAsync($"password of {user}: ".AsMemory(), cancellation);
             await io.Error.FlushAsync(cancellation);
         }
 
         var password = io.IsTyped ? Typed() : await FirstLineAsync(io.Input, cancellation);
         if (io.IsTyped) await io.Error.WriteLineAsync();
-        return password.Length > 0 ? password : throw new CliException($"there is no password for {whose}: type it, or send it as the first line of the standard input");
+        return password.Length > 0 ? password : throw new CliException($"there is no password for {user}: type it, or send it as the first line of the standard input");
     }
 
     private static string Typed()
@@ -27,7 +27,7 @@ internal static class PasswordInput
         while (Console.ReadKey(intercept: true) is { Key: not ConsoleKey.Enter } key)
         {
             if (key.Key == ConsoleKey.Backspace) typed.Length = Math.Max(0, typed.Length - 1);
-            else if (!char.IsControl(key.KeyChar) && typed.Length < LettersMax) typed.Append(key.KeyChar);
+            else if (!char.IsControl(key.KeyChar) && typed.Length < LengthMax) typed.Append(key.KeyChar);
         }
 
         return typed.ToString();
@@ -36,6 +36,6 @@ internal static class PasswordInput
     private static async Task<string> FirstLineAsync(Stream input, CancellationToken cancellation)
     {
         using var reader = new StreamReader(input, leaveOpen: true);
-        return await reader.ReadLineAsync(cancellation) is { Length: <= LettersMax } line ? line : "";
+        return await reader.ReadLineAsync(cancellation) is { Length: <= LengthMax } line ? line : "";
     }
 }

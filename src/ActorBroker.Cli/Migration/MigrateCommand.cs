@@ -32,7 +32,7 @@ internal static class MigrateCommand
         new("migrate", "Copy another cluster into this one at the same offsets, to migrate or to keep a standby.")
         {
             Name,
-            ConnectorDesk.Group,
+            ConnectorAdmin.Group,
             MigratePlanCommand.Create(io),
             MigrateStartCommand.Create(io),
             MigrateStatusCommand.Create(io),
@@ -70,8 +70,8 @@ internal static class MigrateCommand
     public static string[] ListOf(string? text, params string[] byDefault) =>
         text?.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) is [_, ..] items ? items : byDefault;
 
-    public static async Task<ConnectorDescription?> FindAsync(CommandContext context, ConnectorDesk desk) =>
-        (await desk.Catalog.ListAsync(ct: context.Cancellation)).GetValueOrDefault(context.Get(Name)) is { Kind: Kind } link ? link : null;
+    public static async Task<ConnectorDescription?> FindAsync(CommandContext context, ConnectorAdmin admin) =>
+        (await admin.Catalog.ListAsync(ct: context.Cancellation)).GetValueOrDefault(context.Get(Name)) is { Kind: Kind } link ? link : null;
 
     public static string WordFor(LinkState state) => state.ToString().ToLowerInvariant();
 }

@@ -28,16 +28,16 @@ internal static class MigratePromoteCommand
     private static async Task RunAsync(CommandContext context)
     {
         var (name, ct) = (context.Get(MigrateCommand.Name), context.Cancellation);
-        var desk = await ConnectorDesk.OpenAsync(context);
-        var link = await MigrateCommand.FindAsync(context, desk);
+        var connectors = await ConnectorAdmin.OpenAsync(context);
+        var link = await MigrateCommand.FindAsync(context, connectors);
         await RequireSourceConfigAsync(context, link);
-        var status = link is null ? [] : await desk.Catalog.ReadPositionsAsync(link, ct: ct);
-        using var target = context.PatientAdmin();
+        var status = link is null ? [] : await connectors.Catalog.ReadPositionsAsync(link, ct: ct);
+        using var target = context.RetryingAdmin();
         using var source = MigrateCommand.ConnectToSource(context, context.Get(From) ?? link?.Settings.GetValueOrDefault("from")
             ?? throw new CliException($"there is no link '{name}': give its --name, or --from if it was deleted"));
         if (link is not null && !context.Get(Force))
         {
-            await AwaitSchemasAsync(context, source, desk, link);
+            await AwaitSchemasAsync(context, source, connectors, link);
         }
 
         var groups = MigrateCommand.ListOf(link?.Settings.GetValueOrDefault("groups"), "*");
@@ -51,13 +51,13 @@ internal static class MigratePromoteCommand
             Report = TextWriter.Synchronized(context.Io.Error).WriteLine,
         };
         var topics = await promotion.RunAsync(topic => LinkOptions.Matches(patterns, topic), ct)
-            .OrSay("the same command resumes the promotion");
+            .WithAdvice("the same command resumes the promotion");
         Show(context, topics, status);
         await context.Output.FlushAsync(ct);
         context.ExitCode = topics.All(topic => topic.Failure is null) ? CommandLine.Ok : CommandLine.Failed;
         if (context.Get(MigrateCommand.Topics) is null && context.ExitCode == CommandLine.Ok && link is not null)
         {
-            await FinishAsync(context, source, desk, link, topics);
+            await FinishAsync(context, source, connectors, link, topics);
         }
         else if (topics.Count == 0)
         {
@@ -77,20 +77,20 @@ internal static class MigratePromoteCommand
     }
 
     /// <summary>Consumers need the schemas of the last records.</summary>
-    private static async Task AwaitSchemasAsync(CommandContext context, BrokerAdmin source, ConnectorDesk desk, ConnectorDescription link)
+    private static async Task AwaitSchemasAsync(CommandContext context, BrokerAdmin source, ConnectorAdmin connectors, ConnectorDescription link)
     {
         var (topic, ct) = (link.Settings.GetValueOrDefault("schemas", MigrateCommand.SchemasTopic), context.Cancellation);
-        if (topic == "off" || await source.FindTopicAsync(topic, ct).OrNothingAsync() is null)
+        if (topic == "off" || await source.FindTopicAsync(topic, ct).OrNullAsync() is null)
         {
             return;
         }
 
         var end = (await source.OffsetsAsync(topic, [0], OffsetSpec.Latest, ct))[0];
-        var again = new Backoff(context.Io.Clock, source.Options.RequestTimeout);
-        while (!long.TryParse((await desk.Catalog.ReadPositionsAsync(link, ct: ct)).GetValueOrDefault("schemas"), out var next)
+        var backoff = new Backoff(context.Io.Clock, source.Options.RequestTimeout);
+        while (!long.TryParse((await connectors.Catalog.ReadPositionsAsync(link, ct: ct)).GetValueOrDefault("schemas"), out var next)
             || next < end)
         {
-            if (!await again.WaitAsync(ct))
+            if (!await backoff.WaitAsync(ct))
             {
                 throw new CliException(
                     $"nothing was promoted: the schemas in {topic} are not imported yet; see `actorbroker migrate status`");
@@ -100,10 +100,10 @@ internal static class MigratePromoteCommand
 
     /// <summary>Reports what stays behind, and deletes the link unless the source has topics that it has not copied.</summary>
     private static async Task FinishAsync(
-        CommandContext context, BrokerAdmin source, ConnectorDesk desk, ConnectorDescription link, IReadOnlyList<TopicPromotion> promoted)
+        CommandContext context, BrokerAdmin source, ConnectorAdmin connectors, ConnectorDescription link, IReadOnlyList<TopicPromotion> promoted)
     {
         var (ct, isForced) = (context.Cancellation, context.Get(Force));
-        var status = await desk.Catalog.ReadPositionsAsync(link, ct: ct);
+        var status = await connectors.Catalog.ReadPositionsAsync(link, ct: ct);
         var notes = ClusterLink.OmissionsIn(status).ToList();
         var known = TopicProgress.AllIn(status);
         var selected = known.Keys.ToList();
@@ -119,15 +119,15 @@ internal static class MigratePromoteCommand
             notes.AddRange(await MigrationPlan.OmissionsAsync(source, context.Admin, ct));
             var access = new AccessSync(source, context.Admin);
             if (link.Settings.GetValueOrDefault("acls") is not ("off" or "false")
-                && await Task.WhenAll(access.SyncAclsAsync(status, ct), access.SyncQuotasAsync(status, ct)).OrNothingAsync() is null)
+                && await Task.WhenAll(access.SyncAclsAsync(status, ct), access.SyncQuotasAsync(status, ct)).OrNullAsync() is null)
             {
                 notes.Add("could not copy the last changes of ACLs and quotas");
             }
         }
 
-        var here = await ClusterSnapshot.ReadAsync(context.Admin, selected.ToHashSet().Contains, ct);
+        var target = await ClusterSnapshot.ReadAsync(context.Admin, selected.ToHashSet().Contains, ct);
         var missing = selected.Except(promoted.Select(topic => topic.Name))
-            .Where(topic => here.Topics.GetValueOrDefault(topic) is not { Token: "", Promotion: not null }).ToList();
+            .Where(topic => target.Topics.GetValueOrDefault(topic) is not { Token: "", Promotion: not null }).ToList();
         notes.AddRange(missing.Select(topic => $"topic {topic} is not copied: {known.GetValueOrDefault(topic)?.Detail ?? "it is new"}"));
         notes.ForEach(note => context.Io.Error.WriteLine(TextTable.Printable(note)));
         if (missing.Count > 0 && !isForced)
@@ -135,7 +135,7 @@ internal static class MigratePromoteCommand
             throw new CliException($"link '{link.Name}' keeps running for {Words.Count(missing.Count, "topic")} that it has not copied");
         }
 
-        await desk.DeleteAsync(link);
+        await connectors.DeleteAsync(link);
         await context.Io.Error.WriteLineAsync($"link '{link.Name}' is finished and deleted");
     }
 

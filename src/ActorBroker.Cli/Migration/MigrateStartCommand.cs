@@ -20,7 +20,7 @@ internal static class MigrateStartCommand
     public static Command Create(CliIo io) => new Command("start", "Start a link, or replace its settings, and show its progress.")
     {
         MigrateCommand.From, MigrateCommand.Topics, MigrateCommand.Exclude, MigrateCommand.SourceConfig,
-        Reverse, Discard, Detach, ConnectorDesk.Set,
+        Reverse, Discard, Detach, ConnectorAdmin.Set,
     }.Does(io, RunAsync);
 
     private static async Task RunAsync(CommandContext context)
@@ -38,11 +38,11 @@ internal static class MigrateStartCommand
             ["reverse"] = context.Get(Discard) ? "discard" : context.Get(Reverse) ? "on" : null,
         };
         var settings = given.Where(each => each.Value is not null).ToDictionary(each => each.Key, each => each.Value!);
-        var desk = await ConnectorDesk.OpenAsync(context);
-        await desk.CreateAsync(new(context.Get(MigrateCommand.Name), MigrateCommand.Kind, settings), mayReplace: true);
+        var connectors = await ConnectorAdmin.OpenAsync(context);
+        await connectors.CreateAsync(new(context.Get(MigrateCommand.Name), MigrateCommand.Kind, settings), mayReplace: true);
         if (!context.Get(Detach))
         {
-            var report = await FollowAsync(context, desk).OrSay("the link keeps running: see `migrate status`");
+            var report = await FollowAsync(context, connectors).WithAdvice("the link keeps running: see `migrate status`");
             MigrateStatusCommand.Show(context, report);
             var patterns = report.Problem is null ? MigrateCommand.ListOf(given["topics"]) : [];
             foreach (var pattern in MigrateCommand.Unmatched(patterns, TopicProgress.AllIn(report.Entries).Keys))
@@ -52,12 +52,12 @@ internal static class MigrateStartCommand
         }
     }
 
-    private static async Task<LinkReport> FollowAsync(CommandContext context, ConnectorDesk desk)
+    private static async Task<LinkReport> FollowAsync(CommandContext context, ConnectorAdmin connectors)
     {
         var (io, shown, lagMax) = (context.Io, "", 1L);
         while (true)
         {
-            var report = await MigrateStatusCommand.ReadAsync(context, desk, waitsForTransactions: true);
+            var report = await MigrateStatusCommand.ReadAsync(context, connectors, waitsForTransactions: true);
             var topics = TopicProgress.AllIn(report.Entries).Values;
             var behind = topics.Count(topic => topic.State is LinkState.Starting or LinkState.Copying or LinkState.Retrying);
             if (report.Problem is not null || (behind == 0 && report.Worker is { State: not ConnectorState.Starting }))

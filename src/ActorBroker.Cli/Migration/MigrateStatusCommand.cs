@@ -57,14 +57,14 @@ internal sealed record LinkReport(ConnectorStatus? Worker, IReadOnlyDictionary<s
 internal static class MigrateStatusCommand
 {
     public static Command Create(CliIo io) => new Command("status", "Show the state and lag of a link's topics.")
-        .Does(io, async context => Show(context, await ReadAsync(context, await ConnectorDesk.OpenAsync(context))));
+        .Does(io, async context => Show(context, await ReadAsync(context, await ConnectorAdmin.OpenAsync(context))));
 
-    public static async Task<LinkReport> ReadAsync(CommandContext context, ConnectorDesk desk, bool waitsForTransactions = false)
+    public static async Task<LinkReport> ReadAsync(CommandContext context, ConnectorAdmin connectors, bool waitsForTransactions = false)
     {
-        var link = await MigrateCommand.FindAsync(context, desk)
+        var link = await MigrateCommand.FindAsync(context, connectors)
             ?? throw new CliException($"there is no link '{context.Get(MigrateCommand.Name)}': `actorbroker migrate start` creates it");
-        var worker = (await desk.Catalog.ReadStatusesAsync(context.Cancellation)).GetValueOrDefault(link.Name);
-        var entries = await desk.Catalog.ReadPositionsAsync(link, waitsForTransactions, context.Cancellation);
+        var worker = (await connectors.Catalog.ReadStatusesAsync(context.Cancellation)).GetValueOrDefault(link.Name);
+        var entries = await connectors.Catalog.ReadPositionsAsync(link, waitsForTransactions, context.Cancellation);
         return new LinkReport(worker?.Revision == link.Revision ? worker : null, entries) { Settings = link.Settings };
     }
 

@@ -18,8 +18,8 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
     /// <summary>Describes what no link can copy.</summary>
     public static async Task<IEnumerable<string>> OmissionsAsync(BrokerAdmin source, BrokerAdmin target, CancellationToken ct)
     {
-        var (there, here) = (await source.ListUsersAsync(ct: ct).OrNothingAsync(), await target.ListUsersAsync(ct: ct).OrNothingAsync());
-        var users = string.Join(", ", there?.Keys.Except(here?.Keys ?? []) ?? ["any users, which the source does not list"]);
+        var (inSource, inTarget) = (await source.ListUsersAsync(ct: ct).OrNullAsync(), await target.ListUsersAsync(ct: ct).OrNullAsync());
+        var users = string.Join(", ", inSource?.Keys.Except(inTarget?.Keys ?? []) ?? ["any users, which the source does not list"]);
         string[] always =
             ["not copied: transactional ids, share groups, connectors, delegation tokens, and settings of brokers and groups"];
         return users.Length == 0 ? always : [$"not copied: the passwords of {users}; set them with `actorbroker users set`", .. always];
@@ -27,17 +27,17 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
 
     public async Task<List<PlannedTopic>> ReadAsync(CancellationToken ct)
     {
-        var (there, here) = await new ClusterLink(source, target, options).ReadClustersAsync(ct);
-        var sizes = await SizesAsync(there.Cluster, ct).OrNothingAsync();
+        var (inSource, inTarget) = await new ClusterLink(source, target, options).ReadClustersAsync(ct);
+        var sizes = await SizesAsync(inSource.Cluster, ct).OrNullAsync();
         List<PlannedTopic> topics = [];
-        foreach (var original in there.Topics.Values)
+        foreach (var original in inSource.Topics.Values)
         {
             var bytes = sizes is { Count: > 0 } ? original.Partitions.Sum(sizes.GetValueOrDefault) : (long?)null;
             var topic = new PlannedTopic(original.Name, original.Partitions.Length, 0, bytes, null, []);
             try
             {
                 topic = topic with { Offsets = await CountAsync(original, ct) };
-                await CompareAsync(original, here, topic.Differences, ct);
+                await CompareAsync(original, inTarget, topic.Differences, ct);
                 topics.Add(topic);
             }
             catch (BrokerException failure)
@@ -49,7 +49,7 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
         var ready = topics.FindAll(topic => topic.Problem is null);
         var size = sizes is { Count: > 0 } ? $", {Words.Size(ready.Sum(topic => topic.Bytes ?? 0))} before replication" : "";
         Notes.Add($"to copy: {Words.Count(ready.Count, "topic")}, {Words.Count(ready.Sum(topic => topic.Offsets), "offset")}{size}");
-        topics.AddRange(MigrateCommand.Unmatched(options.Topics, there.Topics.Keys)
+        topics.AddRange(MigrateCommand.Unmatched(options.Topics, inSource.Topics.Keys)
             .Select(pattern => new PlannedTopic(pattern, 0, 0, null, MigrateCommand.NoSuchTopic, [])));
         await ReadRestAsync(ct);
         return topics;
@@ -70,16 +70,16 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
         return original.Partitions.Sum(partition => ends[partition].Offset - starts[partition].Offset);
     }
 
-    private async Task CompareAsync(TopicSnapshot original, ClusterSnapshot here, List<string> differences, CancellationToken ct)
+    private async Task CompareAsync(TopicSnapshot original, ClusterSnapshot inTarget, List<string> differences, CancellationToken ct)
     {
-        var copy = here.Topics.GetValueOrDefault(original.Name);
+        var copy = inTarget.Topics.GetValueOrDefault(original.Name);
         if (await new TopicSync(source, target, options).DecideAsync(original, copy, ct) == TopicStep.Leave)
         {
             differences.Add("already promoted");
             return;
         }
 
-        var replicas = copy?.Description.ReplicationFactor() ?? TopicSync.ReplicasFor(original, here.Cluster);
+        var replicas = copy?.Description.ReplicationFactor() ?? TopicSync.ReplicasFor(original, inTarget.Cluster);
         if (replicas != original.Description.ReplicationFactor())
         {
             differences.Add($"replication factor {replicas} instead of {original.Description.ReplicationFactor()}");
@@ -117,7 +117,7 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
         });
         await NoteAsync("quota", async () => AccessSync.LimitsOf(await source.ListQuotasAsync(ct: ct)).Count);
         var names = (await source.ListTopicsAsync(withInternal: true, ct: ct)).Select(topic => topic.Name);
-        Notes.Add(names.FirstOrDefault(name => name is OwnNames.Schemas or MigrateCommand.SchemasTopic) is { } schemas
+        Notes.Add(names.FirstOrDefault(name => name is InternalNames.Schemas or MigrateCommand.SchemasTopic) is { } schemas
             ? $"to copy: the schemas in {schemas}, with their ids"
             : $"no schemas found: if they are in another topic than {MigrateCommand.SchemasTopic}, give `start` --set schemas=TOPIC");
         Notes.AddRange(await OmissionsAsync(source, target, ct));
@@ -141,7 +141,7 @@ internal sealed class MigrationPlan(BrokerAdmin source, BrokerAdmin target, Link
         foreach (var node in cluster.Nodes.Where(node => !node.IsFenced))
         {
             var broker = await source.Brokers.ToNodeAsync(node.Id, ct);
-            var response = await source.Brokers.AskAsync<DescribeLogDirsResponse>(broker, new DescribeLogDirsRequest { Topics = null }, ct);
+            var response = await source.Brokers.RequestAsync<DescribeLogDirsResponse>(broker, new DescribeLogDirsRequest { Topics = null }, ct);
             foreach (var topic in response.Results.SelectMany(directory => directory.Topics))
             {
                 foreach (var partition in topic.Partitions)

@@ -20,7 +20,7 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
     private static readonly TimeSpan GroupWindow = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan KeyInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly List<ClusterLoad> _loads = [];
+    private readonly List<ClusterSample> _loads = [];
     private readonly Queue<double> _history = new();
     private readonly TimeProvider _clock = context.Io.Clock;
 
@@ -45,11 +45,11 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
 
     private async Task PrintAsync(long count)
     {
-        await LookAsync(context.Cancellation);
+        await SampleAsync(context.Cancellation);
         for (var printed = 0L; count == 0 || printed < count; printed++)
         {
             await Task.Delay(interval, _clock, context.Cancellation);
-            var view = await LookAsync(context.Cancellation);
+            var view = await SampleAsync(context.Cancellation);
             if (context.IsJson)
             {
                 context.Json.Write(TopText.ToJson(view, _clock.GetUtcNow()));
@@ -67,7 +67,7 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
     /// <summary>After the first sample, errors are shown and do not end the display, because an outage is when it is watched. Keys and resizes are handled while a request is pending.</summary>
     private async Task DrawAsync(Screen screen)
     {
-        var view = await LookAsync(context.Cancellation);
+        var view = await SampleAsync(context.Cancellation);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(context.Cancellation);
         var next = NextAsync(end.Token);
         (string? Trouble, long At) last = (null, _clock.GetTimestamp());
@@ -79,8 +79,8 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
             {
                 if (next.IsCompleted)
                 {
-                    var (seen, trouble) = await next;
-                    (view, last) = (seen ?? view, (trouble, seen is null ? last.At : _clock.GetTimestamp()));
+                    var (seen, error) = await next;
+                    (view, last) = (seen ?? view, (error, seen is null ? last.At : _clock.GetTimestamp()));
                     if (seen?.Total.RecordsIn is { } rate) _history.Enqueue(rate);
                     if (_history.Count > HistoryMax) _history.Dequeue();
                     next = NextAsync(end.Token);
@@ -100,11 +100,11 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
         }
     }
 
-    private string Frame(TopView view, string? trouble, TimeSpan age, (int Width, int Height) size)
+    private string Frame(TopView view, string? error, TimeSpan age, (int Width, int Height) size)
     {
         var palette = context.Output.Palette;
-        var foot = trouble is not null || age > interval + TimeSpan.FromSeconds(2)
-            ? palette.Paint($"as it was {age.TotalSeconds:0} s ago: {TextTable.Printable(trouble ?? "no response yet")}", Tone.Bad)
+        var foot = error is not null || age > interval + TimeSpan.FromSeconds(2)
+            ? palette.Paint($"as it was {age.TotalSeconds:0} s ago: {TextTable.Printable(error ?? "no response yet")}", Tone.Bad)
             : palette.Paint($"every {interval.TotalSeconds} s; q ends it", Tone.Faint);
         var lines = new TopText(palette, size.Width).Lines(view, _history, size.Height - 1).Take(size.Height - 1);
         return $"\e[H{string.Concat(lines.Select(line => $"\e[2K{Palette.Clip(line, size.Width)}\r\n"))}\e[J\e[{size.Height};1H{Palette.Clip(foot, size.Width)}";
@@ -115,7 +115,7 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
         await Task.Delay(interval, _clock, ct);
         try
         {
-            return (await LookAsync(ct), null);
+            return (await SampleAsync(ct), null);
         }
         catch (BrokerException failure)
         {
@@ -123,9 +123,9 @@ internal sealed class TopCommand(CommandContext context, TimeSpan interval, stri
         }
     }
 
-    private async Task<TopView> LookAsync(CancellationToken ct)
+    private async Task<TopView> SampleAsync(CancellationToken ct)
     {
-        var now = await ClusterLoad.ReadAsync(context.Admin, ct);
+        var now = await ClusterSample.ReadAsync(context.Admin, ct);
         while (_loads is [_, var second, ..] && _clock.GetElapsedTime(second.Timestamp, now.Timestamp) >= GroupWindow) _loads.RemoveAt(0);
         var view = TopView.Of(now, _loads.LastOrDefault(), _loads.FirstOrDefault(), _clock);
         _loads.Add(now);

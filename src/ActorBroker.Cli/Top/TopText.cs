@@ -128,15 +128,15 @@ internal sealed class TopText(Palette palette, int width)
     private string Health(TopView view)
     {
         var state = view.State;
-        string?[] troubles =
+        string?[] problems =
         [
             state.Cluster.Controller == NodeId.None ? palette.Paint("no metadata leader", Tone.Bad) : null,
-            view.Nodes.Count(row => row.Status is "offline" or "silent") is > 0 and var away ? palette.Paint($"{Words.Count(away, "node")} down", Tone.Bad) : null,
+            view.Nodes.Count(row => row.Status is "offline" or "silent") is > 0 and var down ? palette.Paint($"{Words.Count(down, "node")} down", Tone.Bad) : null,
             state.Offline.Count() is > 0 and var offline ? palette.Paint($"{offline} offline", Tone.Bad) : null,
             state.UnderReplicated.Count() is > 0 and var lagging ? palette.Paint($"{lagging} under-replicated", Tone.Warning) : null,
         ];
         var size = $"{Words.Count(view.Nodes.Count, "node")}, {Words.Count(view.Topics.Count, "topic")}, {Words.Count(view.Topics.Sum(topic => topic.Partitions), "partition")}";
-        return $"{palette.Paint(size, Tone.Head)}: {string.Join(", ", troubles.OfType<string>().DefaultIfEmpty(palette.Paint("all in sync", Tone.Good)))}";
+        return $"{palette.Paint(size, Tone.Head)}: {string.Join(", ", problems.OfType<string>().DefaultIfEmpty(palette.Paint("all in sync", Tone.Good)))}";
     }
 
     private string Totals(Traffic total, IReadOnlyCollection<double> history)

@@ -34,34 +34,34 @@ internal sealed record TopView(ClusterState State, IReadOnlyList<NodeRow> Nodes,
 
     /// <param name="before">The previous sample, for the rates of topics and nodes; null at first.</param>
     /// <param name="longBefore">An older sample, for the rates of groups, whose offsets advance only when they commit.</param>
-    public static TopView Of(ClusterLoad now, ClusterLoad? before, ClusterLoad? longBefore, TimeProvider clock)
+    public static TopView Of(ClusterSample now, ClusterSample? before, ClusterSample? longBefore, TimeProvider clock)
     {
         var seconds = SecondsSince(before);
         var traffic = seconds > 0 ? TrafficOf(now, before!, seconds).ToArray() : [];
         var (byNode, byTopic) = (traffic.ToLookup(each => each.Node, each => each.Traffic), traffic.ToLookup(each => each.Topic, each => each.Traffic));
-        var sizes = now.Figures.Values.SelectMany(node => node.Topics).ToLookup(topic => topic.Name, topic => topic.Replicas.Sum(replica => replica.Bytes));
+        var sizes = now.Metrics.Values.SelectMany(node => node.Topics).ToLookup(topic => topic.Name, topic => topic.Replicas.Sum(replica => replica.Bytes));
         var nodes = now.State.Cluster.Nodes.Select(node => new NodeRow(
             node,
-            now.Silent.ContainsKey(node.Id) ? "silent" : now.State.StatusOf(node),
+            now.Unresponsive.ContainsKey(node.Id) ? "silent" : now.State.StatusOf(node),
             now.State.LedBy(node.Id),
             Traffic.Sum(byNode[node.Id]),
-            now.Figures.GetValueOrDefault(node.Id)?.Connections,
-            now.Figures.GetValueOrDefault(node.Id)?.Disk));
+            now.Metrics.GetValueOrDefault(node.Id)?.Connections,
+            now.Metrics.GetValueOrDefault(node.Id)?.Disk));
         var topics = now.State.Topics.Where(topic => !topic.IsInternal)
             .Select(topic => new TopicRow(topic.Name, topic.Partitions.Length, Traffic.Sum(byTopic[topic.Name]), sizes.Contains(topic.Name) ? sizes[topic.Name].Sum() : null))
             .OrderByDescending(topic => (topic.Traffic.RecordsIn ?? 0) + (topic.Traffic.RecordsOut ?? 0));
         return new TopView(now.State, [.. nodes], [.. topics], GroupsOf(now, longBefore, SecondsSince(longBefore)));
 
-        double SecondsSince(ClusterLoad? then) => then is null ? 0 : clock.GetElapsedTime(then.Timestamp, now.Timestamp).TotalSeconds;
+        double SecondsSince(ClusterSample? then) => then is null ? 0 : clock.GetElapsedTime(then.Timestamp, now.Timestamp).TotalSeconds;
     }
 
-    private static IEnumerable<(NodeId Node, string Topic, Traffic Traffic)> TrafficOf(ClusterLoad now, ClusterLoad before, double seconds)
+    private static IEnumerable<(NodeId Node, string Topic, Traffic Traffic)> TrafficOf(ClusterSample now, ClusterSample before, double seconds)
     {
         var isInternal = now.State.Topics.Where(topic => topic.IsInternal).Select(topic => topic.Name).ToHashSet();
-        foreach (var (node, figures) in now.Figures.Where(each => before.Figures.ContainsKey(each.Key)))
+        foreach (var (node, metrics) in now.Metrics.Where(each => before.Metrics.ContainsKey(each.Key)))
         {
-            var old = before.Figures[node].Topics.ToLookup(topic => topic.Name);
-            foreach (var topic in figures.Topics.Where(topic => !isInternal.Contains(topic.Name)))
+            var old = before.Metrics[node].Topics.ToLookup(topic => topic.Name);
+            foreach (var topic in metrics.Topics.Where(topic => !isInternal.Contains(topic.Name)))
             {
                 var was = old[topic.Name].FirstOrDefault() ?? topic;
                 yield return (node, topic.Name, new Traffic(
@@ -69,7 +69,7 @@ internal sealed record TopView(ClusterState State, IReadOnlyList<NodeRow> Nodes,
             }
         }
 
-        foreach (var (topic, partition) in now.Figures.Count > 0 ? [] : now.State.Partitions.Where(each => !each.Topic.IsInternal))
+        foreach (var (topic, partition) in now.Metrics.Count > 0 ? [] : now.State.Partitions.Where(each => !each.Topic.IsInternal))
         {
             var name = new TopicPartition(topic.Name, partition.Number);
             if (now.Ends.TryGetValue(name, out var end) && before.Ends.TryGetValue(name, out var was))
@@ -82,11 +82,11 @@ internal sealed record TopView(ClusterState State, IReadOnlyList<NodeRow> Nodes,
         double Rate(long count, long was) => Math.Max(0, count - was) / seconds;
     }
 
-    private static GroupRow[] GroupsOf(ClusterLoad now, ClusterLoad? before, double seconds)
+    private static GroupRow[] GroupsOf(ClusterSample now, ClusterSample? before, double seconds)
     {
         var states = now.Groups.ToDictionary(group => group.GroupId, group => group.State);
-        var old = (seconds > 0 ? before!.Positions : []).ToDictionary(position => (position.GroupId, position.Partition));
-        return [.. now.Positions.GroupBy(position => (position.GroupId, position.Partition.Topic)).Select(positions =>
+        var old = (seconds > 0 ? before!.CommittedOffsets : []).ToDictionary(position => (position.GroupId, position.Partition));
+        return [.. now.CommittedOffsets.GroupBy(position => (position.GroupId, position.Partition.Topic)).Select(positions =>
         {
             var pairs = positions.Where(each => old.ContainsKey((each.GroupId, each.Partition))).Select(each => (Now: each, Was: old[(each.GroupId, each.Partition)])).ToArray();
             return new GroupRow(

@@ -22,7 +22,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
     /// <summary>The options that this client was created with.</summary>
     public AdminOptions Options => Brokers.Options;
 
-    internal BrokerQuestions Brokers { get; } = new(options);
+    internal AdminRequestClient Brokers { get; } = new(options);
 
     /// <summary>Closes the connections. Pending calls fail with <see cref="ClientClosedException"/>.</summary>
     public void Dispose() => Brokers.Dispose();
@@ -33,7 +33,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
         IReadOnlyCollection<TopicPartition> partitions, OffsetSpec spec, TimeSpan? timeout = null, CancellationToken ct = default) =>
         AskLeadersAsync("Could not list offsets", partitions, async (leader, led, end) =>
         {
-            var response = await Brokers.AskAsync<ListOffsetsResponse>(leader, new ListOffsetsRequest
+            var response = await Brokers.RequestAsync<ListOffsetsResponse>(leader, new ListOffsetsRequest
             {
                 ReplicaId = -1,
                 IsolationLevel = (sbyte)spec.IsolationLevel,
@@ -58,24 +58,24 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
     {
         var starts = await AskLeadersAsync("Could not delete records", [partition], async (leader, _, end) =>
         {
-            var response = await Brokers.AskAsync<DeleteRecordsResponse>(leader, new DeleteRecordsRequest
+            var response = await Brokers.RequestAsync<DeleteRecordsResponse>(leader, new DeleteRecordsRequest
             {
-                TimeoutMs = BrokersTimeoutMs(timeout),
+                TimeoutMs = ServerTimeoutMs(timeout),
                 Topics = [new() { Name = partition.Topic, Partitions = [new() { PartitionIndex = partition.Partition, Offset = before.Value }] }],
             }, end, mayTakeLong: true).ConfigureAwait(false);
-            var answer = response.Topics[0].Partitions[0];
-            return (IEnumerable<(TopicPartition, short, Offset)>)[(partition, answer.ErrorCode, new Offset(answer.LowWatermark))];
+            var reply = response.Topics[0].Partitions[0];
+            return (IEnumerable<(TopicPartition, short, Offset)>)[(partition, reply.ErrorCode, new Offset(reply.LowWatermark))];
         }, timeout, ct).ConfigureAwait(false);
         return starts[partition];
     }
 
     /// <summary>Allocates a producer ID that is unique in the cluster.</summary>
     public Task<ProducerIdentity> NewProducerAsync(TimeSpan? timeout = null, CancellationToken ct = default) =>
-        Brokers.TryAsync("Could not get a producer id", async end =>
+        Brokers.RetryAsync("Could not get a producer id", async end =>
         {
-            var request = new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = BrokersTimeoutMs(timeout) };
-            var response = await Brokers.AskAsync<InitProducerIdResponse>(await Brokers.ToAnyAsync(end).ConfigureAwait(false), request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, "Could not get a producer id", Refusal.OfTopic(response.ErrorCode.ToSessionError(), "Write on a topic"));
+            var request = new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = ServerTimeoutMs(timeout) };
+            var response = await Brokers.RequestAsync<InitProducerIdResponse>(await Brokers.ToAnyAsync(end).ConfigureAwait(false), request, end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.ErrorCode, "Could not get a producer id", KafkaErrors.OfTopic(response.ErrorCode.ToSessionError(), "Write on a topic"));
             return new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
         }, timeout, ct);
 
@@ -88,17 +88,17 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
         CancellationToken ct)
     {
         var found = new Dictionary<TopicPartition, T>();
-        return await Brokers.TryAsync(failure, async end =>
+        return await Brokers.RetryAsync(failure, async end =>
         {
             TopicPartition[] open = [.. partitions.Distinct().Where(partition => !found.ContainsKey(partition))];
             var metadata = await Brokers.MetadataAsync(open.Select(partition => partition.Topic).Distinct(StringComparer.Ordinal), end).ConfigureAwait(false);
             var known = metadata.Topics.ByPartition(topic => topic.Name ?? "", topic => topic.Partitions, partition => partition.PartitionIndex);
-            var leaders = open.ToLookup(partition => known.TryGetValue(partition, out var there) ? there.LeaderId
+            var leaders = open.ToLookup(partition => known.TryGetValue(partition, out var described) ? described.LeaderId
                 : throw new UnknownTopicOrPartitionException($"{failure}: there is no partition {partition}."));
-            var answers = await Task.WhenAll(leaders.Where(leader => leader.Key >= 0).Select(async leader =>
+            var responses = await Task.WhenAll(leaders.Where(leader => leader.Key >= 0).Select(async leader =>
                 await ask(await Brokers.ToNodeAsync(new NodeId(leader.Key), end).ConfigureAwait(false), [.. leader], end).ConfigureAwait(false))).ConfigureAwait(false);
             var refused = leaders[-1].Select(partition => (partition, (short)ErrorCode.LeaderNotAvailable)).ToList();
-            foreach (var (partition, error, value) in answers.SelectMany(answer => answer))
+            foreach (var (partition, error, value) in responses.SelectMany(response => response))
             {
                 if (error == 0)
                 {
@@ -114,7 +114,7 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
             // Report fatal errors before retriable ones.
             foreach (var (partition, error) in refused.OrderBy(each => SessionErrors.IsRetriable(each.Item2.ToSessionError())).Take(1))
             {
-                Refusal.ThrowIf(error, $"{failure}: {partition}");
+                KafkaErrors.ThrowIf(error, $"{failure}: {partition}");
             }
 
             return found;
@@ -125,28 +125,28 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
     /// <param name="failure">The start of the error message.</param>
     /// <param name="isDone">The error that means "already done". It counts as success after an attempt with an unknown outcome.</param>
     internal Task<T> ChangeAsync<T>(
-        string failure, IRequest request, Func<T, (short Error, string? Message)> refusalOf, TimeSpan? timeout, CancellationToken ct, ErrorCode? isDone = null)
-        where T : IResponse => AskControllerAsync(failure, request, refusalOf, timeout, ct, isChange: true, isDone);
+        string failure, IRequest request, Func<T, (short Error, string? Message)> errorOf, TimeSpan? timeout, CancellationToken ct, ErrorCode? isDone = null)
+        where T : IResponse => AskControllerAsync(failure, request, errorOf, timeout, ct, isChange: true, isDone);
 
     /// <summary>Sends a request to the controller, and retries retriable errors. See <see cref="ChangeAsync"/>.</summary>
     internal Task<T> AskControllerAsync<T>(
-        string failure, IRequest request, Func<T, (short Error, string? Message)> refusalOf, TimeSpan? timeout, CancellationToken ct,
+        string failure, IRequest request, Func<T, (short Error, string? Message)> errorOf, TimeSpan? timeout, CancellationToken ct,
         bool isChange = false, ErrorCode? isDone = null)
         where T : IResponse
     {
-        var isOpen = false;
-        return Brokers.TryAsync(failure, async end =>
+        var isInDoubt = false;
+        return Brokers.RetryAsync(failure, async end =>
         {
             var controller = await Brokers.ToControllerAsync(end).ConfigureAwait(false);
-            var wasOpen = isOpen;
-            isOpen = true;
-            var response = await Brokers.AskAsync<T>(controller, request, end, mayTakeLong: true).ConfigureAwait(false);
-            var (error, message) = refusalOf(response);
-            isOpen = wasOpen || (ErrorCode)error == ErrorCode.NotController;    // a deposed controller does not know whether the change was committed
-            if (!wasOpen || (ErrorCode)error != isDone)
+            var wasInDoubt = isInDoubt;
+            isInDoubt = true;
+            var response = await Brokers.RequestAsync<T>(controller, request, end, mayTakeLong: true).ConfigureAwait(false);
+            var (error, message) = errorOf(response);
+            isInDoubt = wasInDoubt || (ErrorCode)error == ErrorCode.NotController;    // a deposed controller does not know whether the change was committed
+            if (!wasInDoubt || (ErrorCode)error != isDone)
             {
-                var mayBeOwnChange = wasOpen && (ErrorCode)error is ErrorCode.TopicAlreadyExists or ErrorCode.InvalidPartitions;
-                Refusal.ThrowIf(error, mayBeOwnChange ? $"{failure}, unless by an earlier attempt whose outcome is unknown" : failure, message);
+                var mayBeOwnChange = wasInDoubt && (ErrorCode)error is ErrorCode.TopicAlreadyExists or ErrorCode.InvalidPartitions;
+                KafkaErrors.ThrowIf(error, mayBeOwnChange ? $"{failure}, unless by an earlier attempt whose outcome is unknown" : failure, message);
             }
 
             return response;
@@ -154,5 +154,5 @@ public sealed class BrokerAdmin(AdminOptions options) : IDisposable
     }
 
     /// <summary>The timeout to put in a request. It is shorter than the client's, so that the broker's timeout error arrives first.</summary>
-    internal int BrokersTimeoutMs(TimeSpan? timeout) => (int)Math.Clamp((timeout ?? Options.RequestTimeout).TotalMilliseconds * 0.9, 1, int.MaxValue);
+    internal int ServerTimeoutMs(TimeSpan? timeout) => (int)Math.Clamp((timeout ?? Options.RequestTimeout).TotalMilliseconds * 0.9, 1, int.MaxValue);
 }

@@ -15,7 +15,7 @@ public static class ClusterAdmin
 
     /// <summary>Lists the nodes by ID, including offline ones if the broker reports them.</summary>
     public static Task<ClusterDescription> DescribeClusterAsync(
-        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) => admin.Brokers.TryAsync("Could not describe the cluster", async end =>
+        this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) => admin.Brokers.RetryAsync("Could not describe the cluster", async end =>
     {
         var metadata = await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false);
         var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
@@ -23,8 +23,8 @@ public static class ClusterAdmin
         if (broker.Versions.Choose(ApiKey.DescribeCluster) is not null)
         {
             var request = new DescribeClusterRequest { IncludeFencedBrokers = true };
-            var response = await admin.Brokers.AskAsync<DescribeClusterResponse>(broker, request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, "Could not describe the cluster", response.ErrorMessage);
+            var response = await admin.Brokers.RequestAsync<DescribeClusterResponse>(broker, request, end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.ErrorCode, "Could not describe the cluster", response.ErrorMessage);
             nodes = response.Brokers.Select(node => new NodeDescription(new NodeId(node.BrokerId), node.Host, node.Port, node.Rack ?? "") { IsFenced = node.IsFenced });
         }
 
@@ -53,7 +53,7 @@ public static class ClusterAdmin
         var response = await admin.ChangeAsync<UnregisterBrokerResponse>(
             $"Could not remove node {node}",
             new UnregisterBrokerRequest { BrokerId = node.Value, MayLoseData = mayLoseData },
-            answer => (answer.ErrorCode, answer.ErrorMessage),
+            reply => (reply.ErrorCode, reply.ErrorMessage),
             timeout,
             ct).ConfigureAwait(false);
         return response.ErrorMessage;
@@ -71,13 +71,13 @@ public static class ClusterAdmin
             new ElectLeadersRequest
             {
                 ElectionType = (sbyte)(mayLoseData ? 1 : 0),
-                TimeoutMs = admin.BrokersTimeoutMs(timeout),
+                TimeoutMs = admin.ServerTimeoutMs(timeout),
                 TopicPartitions = partitions?.ByTopic(
                     partition => partition,
                     partition => partition.Partition,
                     (topic, numbers) => new ElectLeadersRequest.TopicPartitionsData { Topic = topic, Partitions = numbers }),
             },
-            answer => (answer.ErrorCode, null),
+            reply => (reply.ErrorCode, null),
             timeout,
             ct).ConfigureAwait(false);
         return [.. response.ReplicaElectionResults
@@ -92,8 +92,8 @@ public static class ClusterAdmin
     {
         var response = await admin.AskControllerAsync<DescribeQuorumResponse>(
             "Could not describe the metadata log",
-            new DescribeQuorumRequest { Topics = [new() { TopicName = OwnNames.ClusterMetadata, Partitions = [new() { PartitionIndex = 0 }] }] },
-            answer => (answer.ErrorCode != 0 ? answer.ErrorCode : answer.Topics[0].Partitions[0].ErrorCode, null),
+            new DescribeQuorumRequest { Topics = [new() { TopicName = InternalNames.ClusterMetadata, Partitions = [new() { PartitionIndex = 0 }] }] },
+            reply => (reply.ErrorCode != 0 ? reply.ErrorCode : reply.Topics[0].Partitions[0].ErrorCode, null),
             timeout,
             ct).ConfigureAwait(false);
         var quorum = response.Topics[0].Partitions[0];
@@ -111,8 +111,8 @@ public static class ClusterAdmin
     {
         var response = await admin.AskControllerAsync<ListPartitionReassignmentsResponse>(
             "Could not list reassignments",
-            new ListPartitionReassignmentsRequest { TimeoutMs = admin.BrokersTimeoutMs(timeout), Topics = null },
-            answer => (answer.ErrorCode, answer.ErrorMessage),
+            new ListPartitionReassignmentsRequest { TimeoutMs = admin.ServerTimeoutMs(timeout), Topics = null },
+            reply => (reply.ErrorCode, reply.ErrorMessage),
             timeout,
             ct).ConfigureAwait(false);
         return [.. response.Topics
@@ -175,12 +175,12 @@ public static class ClusterAdmin
     internal static Task<IReadOnlyList<string>> ListStoredTopicsAsync(this BrokerAdmin admin, NodeId node, CancellationToken ct)
     {
         var failure = $"Could not list the replicas of node {node}";
-        return admin.Brokers.TryAsync<IReadOnlyList<string>>(failure, async end =>
+        return admin.Brokers.RetryAsync<IReadOnlyList<string>>(failure, async end =>
         {
             var broker = await admin.Brokers.ToNodeAsync(node, end).ConfigureAwait(false);
             var request = new DescribeLogDirsRequest { Topics = null };
-            var response = await admin.Brokers.AskAsync<DescribeLogDirsResponse>(broker, request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, failure);
+            var response = await admin.Brokers.RequestAsync<DescribeLogDirsResponse>(broker, request, end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.ErrorCode, failure);
             return [.. response.Results.SelectMany(folder => folder.Topics, (_, topic) => topic.Name)];
         }, timeout: null, ct);
     }
@@ -202,24 +202,24 @@ public static class ClusterAdmin
             to is null ? "Could not cancel reassignments" : "Could not reassign partitions",
             new AlterPartitionReassignmentsRequest
             {
-                TimeoutMs = admin.BrokersTimeoutMs(timeout),
+                TimeoutMs = admin.ServerTimeoutMs(timeout),
                 Topics = partitions.ByTopic(
                     partition => partition,
                     partition => new AlterPartitionReassignmentsRequest.ReassignablePartition { PartitionIndex = partition.Partition, Replicas = to },
                     (topic, parts) => new AlterPartitionReassignmentsRequest.ReassignableTopic { Name = topic, Partitions = parts }),
             },
-            answer => (answer.ErrorCode, answer.ErrorMessage),
+            reply => (reply.ErrorCode, reply.ErrorMessage),
             timeout,
             ct).ConfigureAwait(false);
-        var answers = response.Responses.ByPartition(topic => topic.Name, topic => topic.Partitions, partition => partition.PartitionIndex)
-            .Where(answer => (ErrorCode)answer.Value.ErrorCode != ErrorCode.NoReassignmentInProgress).ToArray();
-        if (answers.Where(answer => answer.Value.ErrorCode != 0).ToArray() is [var first, .. var rest])
+        var responses = response.Responses.ByPartition(topic => topic.Name, topic => topic.Partitions, partition => partition.PartitionIndex)
+            .Where(reply => (ErrorCode)reply.Value.ErrorCode != ErrorCode.NoReassignmentInProgress).ToArray();
+        if (responses.Where(reply => reply.Value.ErrorCode != 0).ToArray() is [var first, .. var rest])
         {
-            var others = rest.Length == 0 ? "" : $", nor that of {string.Join(", ", rest.Select(answer => answer.Key))}";
+            var others = rest.Length == 0 ? "" : $", nor that of {string.Join(", ", rest.Select(reply => reply.Key))}";
             var outcome = to is null ? "cancelled" : "started";
-            Refusal.ThrowIf(first.Value.ErrorCode, $"The reassignment of {first.Key} was not {outcome}{others}", first.Value.ErrorMessage);
+            KafkaErrors.ThrowIf(first.Value.ErrorCode, $"The reassignment of {first.Key} was not {outcome}{others}", first.Value.ErrorMessage);
         }
 
-        return [.. answers.Select(answer => answer.Key)];
+        return [.. responses.Select(reply => reply.Key)];
     }
 }

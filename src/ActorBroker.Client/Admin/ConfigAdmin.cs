@@ -62,9 +62,9 @@ public static class ConfigAdmin
     /// <param name="failure">The start of the error message. If null, resources with an error are omitted instead.</param>
     internal static Task<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>> DescribeResourcesAsync<T>(
         this BrokerAdmin admin, sbyte type, Dictionary<string, T> byName, string? failure, TimeSpan? timeout, CancellationToken ct)
-        where T : notnull => admin.Brokers.TryAsync<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>>(failure ?? "Could not describe settings", async end =>
+        where T : notnull => admin.Brokers.RetryAsync<IReadOnlyDictionary<T, IReadOnlyList<ConfigEntry>>>(failure ?? "Could not describe settings", async end =>
     {
-        var response = await admin.Brokers.AskAsync<DescribeConfigsResponse>(await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false), new DescribeConfigsRequest
+        var response = await admin.Brokers.RequestAsync<DescribeConfigsResponse>(await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false), new DescribeConfigsRequest
         {
             Resources =
             [
@@ -73,7 +73,7 @@ public static class ConfigAdmin
         }, end).ConfigureAwait(false);
         foreach (var refused in response.Results.Where(result => failure is not null && result.ErrorCode != 0))
         {
-            Refusal.ThrowIf(refused.ErrorCode, failure!, refused.ErrorMessage);
+            KafkaErrors.ThrowIf(refused.ErrorCode, failure!, refused.ErrorMessage);
         }
 
         return response.Results.Where(result => result.ErrorCode == 0).ToDictionary(result => byName[result.ResourceName], IReadOnlyList<ConfigEntry> (result) =>
@@ -112,7 +112,7 @@ public static class ConfigAdmin
             ],
         };
         return admin.ChangeAsync<IncrementalAlterConfigsResponse>(
-            failure, request, answer => (answer.Responses[0].ErrorCode, answer.Responses[0].ErrorMessage), timeout, ct);
+            failure, request, response => (response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage), timeout, ct);
     }
 
     private static IncrementalAlterConfigsRequest.AlterableConfig Change(string name, sbyte operation, string? value) =>

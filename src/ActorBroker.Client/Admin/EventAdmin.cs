@@ -7,7 +7,7 @@ namespace ActorBroker.Client;
 public static class EventAdmin
 {
     /// <summary>The history is read backwards in windows of this size, until enough events match.</summary>
-    private const int EventsAtOnce = 2000;
+    private const int WindowSize = 2000;
 
     /// <summary>Returns the newest matching events, oldest first.</summary>
     /// <remarks>Requires Read on <see cref="CausalEvent.Topic"/> and Describe on the cluster. The timeout applies per request.</remarks>
@@ -29,12 +29,12 @@ public static class EventAdmin
         Dictionary<(int, long, DateTimeOffset), CausalEvent> found = [];
         while (end > start && found.Count < filter.Limit)
         {
-            var from = Offset.Max(start, new Offset(end.Value - EventsAtOnce));
+            var from = Offset.Max(start, new Offset(end.Value - WindowSize));
             try
             {
-                foreach (var told in (await ReadAsync(history, from, end, timeout, ct).ConfigureAwait(false)).Select(filter.Narrow).OfType<CausalEvent>())
+                foreach (var entry in (await ReadAsync(history, from, end, timeout, ct).ConfigureAwait(false)).Select(filter.Narrow).OfType<CausalEvent>())
                 {
-                    found[(told.Reporter, told.Sequence, told.Time)] = told;
+                    found[(entry.Reporter, entry.Sequence, entry.Time)] = entry;
                 }
 
                 end = from;
@@ -46,7 +46,7 @@ public static class EventAdmin
             }
         }
 
-        return [.. found.Values.OrderBy(told => told.Time).ThenBy(told => told.Reporter).ThenBy(told => told.Sequence).TakeLast(filter.Limit)];
+        return [.. found.Values.OrderBy(entry => entry.Time).ThenBy(entry => entry.Reporter).ThenBy(entry => entry.Sequence).TakeLast(filter.Limit)];
 
         async Task<Offset> OffsetAsync(OffsetSpec spec) => (await admin.OffsetsAsync([history.Partition], spec, timeout, ct).ConfigureAwait(false))[history.Partition].Offset;
     }
@@ -74,9 +74,9 @@ public static class EventAdmin
             using var records = new RecordReader(batch);
             while (records.MoveNext())
             {
-                if (CausalEvent.FromJson(records.Current.Value.Span) is { } told)
+                if (CausalEvent.FromJson(records.Current.Value.Span) is { } entry)
                 {
-                    events.Add(told);
+                    events.Add(entry);
                 }
             }
 

@@ -36,40 +36,40 @@ public sealed record EventFilter
     public Func<ResourceKind, string, bool>? MayDescribe { get; init; }
 
     /// <summary>Returns the matching part of an event, or null. A <see cref="EventKinds.Gap"/> matches any subject, because the missing events are unknown.</summary>
-    internal CausalEvent? Narrow(CausalEvent told)
+    internal CausalEvent? Narrow(CausalEvent entry)
     {
-        if (told.Time < Since || told.Time >= Until || (Kinds.Count > 0 && !Kinds.Contains(told.Kind)))
+        if (entry.Time < Since || entry.Time >= Until || (Kinds.Count > 0 && !Kinds.Contains(entry.Kind)))
         {
             return null;
         }
 
-        if (told.Kind == EventKinds.Gap)
+        if (entry.Kind == EventKinds.Gap)
         {
-            return told;
+            return entry;
         }
 
-        if (!IsAbout(told) || !MaySee(told))
+        if (!IsAbout(entry) || !MaySee(entry))
         {
             return null;
         }
 
-        TopicPartition[] wanted = [.. told.Partitions.Where(IsWanted)];
-        return wanted.Length == 0 && (Topic is not null || told.Partitions.Count > 0) ? null : told with { Partitions = wanted };
+        TopicPartition[] wanted = [.. entry.Partitions.Where(IsWanted)];
+        return wanted.Length == 0 && (Topic is not null || entry.Partitions.Count > 0) ? null : entry with { Partitions = wanted };
     }
 
-    private bool IsAbout(CausalEvent told) =>
-        (Group is null || told.Group == Group)
-        && (Node is not { } node || told.Nodes.Contains(node))
-        && (Client is null || Client == told.Client || Client == told.Member || Client == told.User || Client == told.Address || Client == told.TransactionalId);
+    private bool IsAbout(CausalEvent entry) =>
+        (Group is null || entry.Group == Group)
+        && (Node is not { } node || entry.Nodes.Contains(node))
+        && (Client is null || Client == entry.Client || Client == entry.Member || Client == entry.User || Client == entry.Address || Client == entry.TransactionalId);
 
     private bool IsWanted(TopicPartition partition) =>
         (Topic is null || (partition.Topic == Topic && (Partition is null || partition.Partition == Partition)))
         && MayDescribe?.Invoke(ResourceKind.Topic, partition.Topic) != false;
 
-    private bool MaySee(CausalEvent told) => MayDescribe is not { } may || told switch
+    private bool MaySee(CausalEvent entry) => MayDescribe is not { } may || entry switch
     {
         { Group: { } group } => may(ResourceKind.Group, group),
         { TransactionalId: { } id } => may(ResourceKind.TransactionalId, id),
-        _ => told.Partitions.Count > 0 || may(ResourceKind.Cluster, AccessRule.ClusterName),
+        _ => entry.Partitions.Count > 0 || may(ResourceKind.Cluster, AccessRule.ClusterName),
     };
 }

@@ -13,14 +13,14 @@ public static class GroupAdmin
     /// <summary>Lists all groups by name. Fails if any broker does not respond, because the list would be incomplete.</summary>
     public static Task<IReadOnlyList<GroupSummary>> ListGroupsAsync(
         this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyList<GroupSummary>>("Could not list groups", async end =>
+        admin.Brokers.RetryAsync<IReadOnlyList<GroupSummary>>("Could not list groups", async end =>
     {
         var nodes = (await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false)).Brokers;
         var found = await Task.WhenAll(nodes.Select(async node =>
         {
             var broker = await admin.Brokers.ToNodeAsync(new NodeId(node.NodeId), end).ConfigureAwait(false);
-            var response = await admin.Brokers.AskAsync<ListGroupsResponse>(broker, new ListGroupsRequest(), end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, $"Could not list the groups of node {node.NodeId}");
+            var response = await admin.Brokers.RequestAsync<ListGroupsResponse>(broker, new ListGroupsRequest(), end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.ErrorCode, $"Could not list the groups of node {node.NodeId}");
             return response.Groups;
         })).ConfigureAwait(false);
         return [.. found.SelectMany(groups => groups).DistinctBy(group => group.GroupId, StringComparer.Ordinal)
@@ -33,8 +33,8 @@ public static class GroupAdmin
         groupId,
         $"Could not describe group '{groupId}'",
         broker => DescribeAsync(broker, groupId),
-        answer => [("", answer.Error)],
-        answer => answer.Group,
+        response => [("", response.Error)],
+        response => response.Group,
         timeout,
         ct);
 
@@ -44,7 +44,7 @@ public static class GroupAdmin
         this BrokerAdmin admin, string groupId, TimeSpan? timeout = null, CancellationToken ct = default) => admin.AskCoordinatorAsync(
         groupId,
         $"Could not delete group '{groupId}'",
-        async broker => (await broker.AskAsync<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [groupId] }).ConfigureAwait(false)).Results[0],
+        async broker => (await broker.RequestAsync<DeleteGroupsResponse>(new DeleteGroupsRequest { GroupsNames = [groupId] }).ConfigureAwait(false)).Results[0],
         result => [("", result.ErrorCode)],
         result => result,
         timeout,
@@ -72,7 +72,7 @@ public static class GroupAdmin
         return admin.AskCoordinatorAsync(
             groupId,
             $"Could not fetch the offsets of group '{groupId}'",
-            broker => broker.AskAsync<OffsetFetchResponse>(request),
+            broker => broker.RequestAsync<OffsetFetchResponse>(request),
             response => response.Topics.SelectMany(topic => topic.Partitions, (_, partition) => ("", partition.ErrorCode))
                 .Prepend(("", response.ErrorCode)),
             IReadOnlyDictionary<TopicPartition, CommittedOffset> (response) =>
@@ -97,7 +97,7 @@ public static class GroupAdmin
         return admin.AskCoordinatorAsync(
             groupId,
             $"Could not change the offsets of group '{groupId}'",
-            broker => GroupAnswers.CommitEach(broker, request),
+            broker => CoordinatorRequests.CommitEach(broker, request),
             codes => offsets.Keys.Zip(codes, (partition, code) => ($" of {partition}", code)),
             codes => codes,
             timeout,
@@ -120,7 +120,7 @@ public static class GroupAdmin
         return admin.AskCoordinatorAsync(
             groupId,
             $"Could not change the offsets of group '{groupId}'",
-            broker => broker.AskAsync<OffsetDeleteResponse>(request),
+            broker => broker.RequestAsync<OffsetDeleteResponse>(request),
             response => response.Topics
                 .SelectMany(topic => topic.Partitions, (topic, partition) => ($" of {topic.Name}-{partition.PartitionIndex}", partition.ErrorCode))
                 .Prepend(("", response.ErrorCode)),
@@ -134,22 +134,22 @@ public static class GroupAdmin
     {
         if (broker.Versions.Choose(ApiKey.ConsumerGroupDescribe) is not null)
         {
-            var consumers = (await broker.AskAsync<ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = [groupId] }).ConfigureAwait(false)).Groups[0];
+            var consumers = (await broker.RequestAsync<ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = [groupId] }).ConfigureAwait(false)).Groups[0];
             if ((ErrorCode)consumers.ErrorCode is not (ErrorCode.GroupIdNotFound or ErrorCode.UnsupportedVersion))
             {
                 return (new GroupDescription(groupId, consumers.GroupState, ConsumerProtocol.ProtocolType, consumers.AssignorName, [.. consumers.Members.Select(Member)]), consumers.ErrorCode);
             }
         }
 
-        var group = (await broker.AskAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [groupId] }).ConfigureAwait(false)).Groups[0];
+        var group = (await broker.RequestAsync<DescribeGroupsResponse>(new DescribeGroupsRequest { Groups = [groupId] }).ConfigureAwait(false)).Groups[0];
         if ((ErrorCode)group.ErrorCode == ErrorCode.GroupIdNotFound)
         {
             return await ShareGroupAdmin.DescribeAsync(broker, groupId).ConfigureAwait(false)
                 ?? (new GroupDescription(groupId, "Dead", "", "", []), (short)ErrorCode.None);    // as before version 6
         }
 
-        var isOfConsumers = group.ProtocolType == ConsumerProtocol.ProtocolType;
-        return (new GroupDescription(groupId, group.GroupState, group.ProtocolType, group.ProtocolData, [.. group.Members.Select(member => Member(member, isOfConsumers))]), group.ErrorCode);
+        var isConsumerGroup = group.ProtocolType == ConsumerProtocol.ProtocolType;
+        return (new GroupDescription(groupId, group.GroupState, group.ProtocolType, group.ProtocolData, [.. group.Members.Select(member => Member(member, isConsumerGroup))]), group.ErrorCode);
     }
 
     private static GroupMember Member(ConsumerGroupDescribeResponse.Member member) => new(
@@ -163,25 +163,25 @@ public static class GroupAdmin
     private static CommittedOffset Committed(OffsetFetchResponse.OffsetFetchResponsePartition partition) =>
         new(new Offset(partition.CommittedOffset), new LeaderEpoch(partition.CommittedLeaderEpoch), partition.Metadata ?? "");
 
-    private static GroupMember Member(DescribeGroupsResponse.DescribedGroupMember member, bool isOfConsumers)
+    private static GroupMember Member(DescribeGroupsResponse.DescribedGroupMember member, bool isConsumerGroup)
     {
-        var topics = isOfConsumers ? ConsumerProtocol.TopicsOf(member.MemberMetadata) : null;
-        var partitions = isOfConsumers ? ConsumerProtocol.PartitionsOf(member.MemberAssignment) : null;
+        var topics = isConsumerGroup ? ConsumerProtocol.TopicsOf(member.MemberMetadata) : null;
+        var partitions = isConsumerGroup ? ConsumerProtocol.PartitionsOf(member.MemberAssignment) : null;
         return new GroupMember(member.MemberId, member.GroupInstanceId ?? "", member.ClientId, member.ClientHost, topics ?? [], partitions ?? []);
     }
 
     /// <param name="errorsOf">Lists the response's error codes, each with its subject. The first error fails the call.</param>
-    private static Task<TResult> AskCoordinatorAsync<TAnswer, TResult>(this BrokerAdmin admin, string groupId,
+    private static Task<TResult> AskCoordinatorAsync<TResponse, TResult>(this BrokerAdmin admin, string groupId,
         string failure,
-        Func<KafkaConnection, Task<TAnswer>> ask,
-        Func<TAnswer, IEnumerable<(string Of, short Code)>> errorsOf,
-        Func<TAnswer, TResult> toResult,
+        Func<KafkaConnection, Task<TResponse>> ask,
+        Func<TResponse, IEnumerable<(string Of, short Code)>> errorsOf,
+        Func<TResponse, TResult> toResult,
         TimeSpan? timeout,
-        CancellationToken ct) => admin.Brokers.TryAsync(failure, async end =>
+        CancellationToken ct) => admin.Brokers.RetryAsync(failure, async end =>
     {
-        var answer = await admin.Brokers.AskAsync(await admin.Brokers.ToCoordinatorAsync(groupId, end).ConfigureAwait(false), ask, end).ConfigureAwait(false);
-        var (of, code) = errorsOf(answer).FirstOrDefault(each => each.Code != 0);
-        Refusal.ThrowIf(code, $"{failure}{of}", (ErrorCode)code is ErrorCode.UnknownMemberId or ErrorCode.NonEmptyGroup ? "it has members: stop them first" : null);
-        return toResult(answer);
+        var response = await admin.Brokers.RequestAsync(await admin.Brokers.ToCoordinatorAsync(groupId, end).ConfigureAwait(false), ask, end).ConfigureAwait(false);
+        var (of, code) = errorsOf(response).FirstOrDefault(each => each.Code != 0);
+        KafkaErrors.ThrowIf(code, $"{failure}{of}", (ErrorCode)code is ErrorCode.UnknownMemberId or ErrorCode.NonEmptyGroup ? "it has members: stop them first" : null);
+        return toResult(response);
     }, timeout, ct);
 }

@@ -13,12 +13,12 @@ public static class MetricsAdmin
     public static Task<NodeFigures?> DescribeMetricsAsync(this BrokerAdmin admin, NodeId node, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var failure = $"Could not get the metrics of node {node}";
-        return admin.Brokers.TryAsync(failure, async end =>
+        return admin.Brokers.RetryAsync(failure, async end =>
         {
             await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false);
             var broker = await admin.Brokers.ToNodeAsync(node, end).ConfigureAwait(false);
-            var response = await admin.Brokers.AskAsync<DescribeClusterResponse>(broker, new DescribeClusterRequest { IncludeFigures = true }, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
+            var response = await admin.Brokers.RequestAsync<DescribeClusterResponse>(broker, new DescribeClusterRequest { IncludeFigures = true }, end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
             return response.Figures is { } metrics ? MetricsOf(metrics) : null;
         }, timeout, ct);
     }

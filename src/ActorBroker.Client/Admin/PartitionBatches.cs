@@ -36,7 +36,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
         var failure = $"Could not read {partition} from offset {from}";
         return AskLeaderAsync(failure, async (leader, end) =>
         {
-            var response = await admin.Brokers.AskAsync<FetchResponse>(leader, new FetchRequest
+            var response = await admin.Brokers.RequestAsync<FetchResponse>(leader, new FetchRequest
             {
                 MaxBytes = bytesMax,
                 DelayedRecords = delayedRecords,
@@ -50,7 +50,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
                     },
                 ],
             }, end, mayTakeLong: true).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, failure);
+            KafkaErrors.ThrowIf(response.ErrorCode, failure);
             if (response.Responses.Count == 0)
             {
                 // Brokers respond like this to a client that has exceeded its quota (KIP-219).
@@ -59,9 +59,9 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
                 throw new BrokerException(SessionError.Overloaded, $"{failure}: this client exceeds its quota (consumer_byte_rate)");
             }
 
-            var answer = response.Responses[0].Partitions[0];
-            ThrowIf(answer.ErrorCode, failure, RemedyFor(answer));
-            return answer;
+            var reply = response.Responses[0].Partitions[0];
+            ThrowIf(reply.ErrorCode, failure, RemedyFor(reply));
+            return reply;
         }, timeout, ct);
     }
 
@@ -95,15 +95,15 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
         var failure = $"Could not write batches to {partition}";
         return AskLeaderAsync(failure, async (leader, end) =>
         {
-            var answers = await admin.Brokers.AskAsync(
-                leader, broker => Task.WhenAll(batches.Select(batch => broker.AskAsync<ProduceResponse>(Request(batch, admin.BrokersTimeoutMs(timeout))))), end, mayTakeLong: true).ConfigureAwait(false);
-            foreach (var answer in answers.Select(answer => answer.Responses[0].PartitionResponses[0]).Where(answer => answer.ErrorCode != (short)ErrorCode.DuplicateSequenceNumber))
+            var responses = await admin.Brokers.RequestAsync(
+                leader, broker => Task.WhenAll(batches.Select(batch => broker.RequestAsync<ProduceResponse>(Request(batch, admin.ServerTimeoutMs(timeout))))), end, mayTakeLong: true).ConfigureAwait(false);
+            foreach (var response in responses.Select(response => response.Responses[0].PartitionResponses[0]).Where(response => response.ErrorCode != (short)ErrorCode.DuplicateSequenceNumber))
             {
                 // The first error is the cause; the batches after it fail as out of order.
-                ThrowIf(answer.ErrorCode, failure, answer.ErrorMessage);
+                ThrowIf(response.ErrorCode, failure, response.ErrorMessage);
             }
 
-            return answers.Length;
+            return responses.Length;
         }, timeout, ct);
     }
 
@@ -115,7 +115,7 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
     };
 
     internal Task<T> AskLeaderAsync<T>(string failure, Func<KafkaConnection, CancellationToken, Task<T>> ask, TimeSpan? timeout, CancellationToken ct) =>
-        admin.Brokers.TryAsync(failure, async end =>
+        admin.Brokers.RetryAsync(failure, async end =>
         {
             try
             {
@@ -143,23 +143,23 @@ public sealed class PartitionBatches(BrokerAdmin admin, TopicPartition partition
 
     /// <summary>The partition is known to exist, so UNKNOWN_TOPIC_OR_PARTITION means stale metadata and is retriable.</summary>
     internal static void ThrowIf(short code, string failure, string? message = null) =>
-        Refusal.ThrowIf(code == (short)ErrorCode.UnknownTopicOrPartition ? (short)ErrorCode.LeaderNotAvailable : code, failure, message);
+        KafkaErrors.ThrowIf(code == (short)ErrorCode.UnknownTopicOrPartition ? (short)ErrorCode.LeaderNotAvailable : code, failure, message);
 
     /// <summary>A fetch response has no room for an error message.</summary>
-    internal static string? RemedyFor(FetchResponse.PartitionData answer) => answer.ErrorCode == (short)ErrorCode.ClusterAuthorizationFailed
+    internal static string? RemedyFor(FetchResponse.PartitionData response) => response.ErrorCode == (short)ErrorCode.ClusterAuthorizationFailed
         ? "a copy includes pending delayed records, which needs DescribeConfigs on that cluster"
         : null;
 
-    private BatchSlice Visible(FetchResponse.PartitionData answer, Offset from)
+    private BatchSlice Visible(FetchResponse.PartitionData response, Offset from)
     {
-        var records = answer.Records ?? default;
-        var aborted = new AbortedTransactions(answer.AbortedTransactions ?? []);
+        var records = response.Records ?? default;
+        var aborted = new AbortedTransactions(response.AbortedTransactions ?? []);
         var pieces = new List<ReadOnlyMemory<byte>>();
         var (at, pieceAt, next) = (0, 0, from);
         BatchError error;
         while ((error = BatchView.Read(records.Span[at..], int.MaxValue, out var batch)) == BatchError.None)
         {
-            var isSeen = !aborted.Have(batch) && !batch.IsControl && batch.RecordCount > 0 && batch.LastOffset >= from;
+            var isSeen = !aborted.IsAborted(batch) && !batch.IsControl && batch.RecordCount > 0 && batch.LastOffset >= from;
             if (!isSeen || batch.BaseOffset < from)
             {
                 Add(records[pieceAt..at]);

@@ -8,11 +8,11 @@ public static class QuotaAdmin
 {
     /// <summary>Lists all quotas.</summary>
     public static Task<IReadOnlyList<ClientQuota>> ListQuotasAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyList<ClientQuota>>("Could not list quotas", async end =>
+        admin.Brokers.RetryAsync<IReadOnlyList<ClientQuota>>("Could not list quotas", async end =>
         {
             var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
-            var response = await admin.Brokers.AskAsync<DescribeClientQuotasResponse>(broker, new DescribeClientQuotasRequest(), end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, "Could not list quotas", response.ErrorMessage);
+            var response = await admin.Brokers.RequestAsync<DescribeClientQuotasResponse>(broker, new DescribeClientQuotasRequest(), end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.ErrorCode, "Could not list quotas", response.ErrorMessage);
             return
             [
                 .. (response.Entries ?? []).Select(entry => new ClientQuota(
@@ -52,7 +52,7 @@ public static class QuotaAdmin
                 },
             ],
         },
-        answer => (answer.Entries[0].ErrorCode, answer.Entries[0].ErrorMessage),
+        response => (response.Entries[0].ErrorCode, response.Entries[0].ErrorMessage),
         timeout,
         ct);
 }

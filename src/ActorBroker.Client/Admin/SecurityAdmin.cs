@@ -16,11 +16,11 @@ public static class SecurityAdmin
 
     /// <summary>Lists the SCRAM users and their mechanisms.</summary>
     public static Task<IReadOnlyDictionary<string, IReadOnlyList<string>>> ListUsersAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyDictionary<string, IReadOnlyList<string>>>("Could not list users", async end =>
+        admin.Brokers.RetryAsync<IReadOnlyDictionary<string, IReadOnlyList<string>>>("Could not list users", async end =>
         {
             var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
-            var response = await admin.Brokers.AskAsync<DescribeUserScramCredentialsResponse>(broker, new DescribeUserScramCredentialsRequest { Users = null }, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, "Could not list users", response.ErrorMessage);
+            var response = await admin.Brokers.RequestAsync<DescribeUserScramCredentialsResponse>(broker, new DescribeUserScramCredentialsRequest { Users = null }, end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.ErrorCode, "Could not list users", response.ErrorMessage);
             return response.Results.ToDictionary(
                 user => user.User, IReadOnlyList<string> (user) => [.. user.CredentialInfos.Select(each => Scram.NameOf((ScramMechanism)each.Mechanism))]);
         }, timeout, ct);
@@ -41,12 +41,12 @@ public static class SecurityAdmin
 
     /// <summary>Lists all ACLs.</summary>
     public static Task<IReadOnlyList<AccessRule>> ListAclsAsync(this BrokerAdmin admin, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyList<AccessRule>>("Could not list ACLs", async end =>
+        admin.Brokers.RetryAsync<IReadOnlyList<AccessRule>>("Could not list ACLs", async end =>
         {
             var broker = await admin.Brokers.ToAnyAsync(end).ConfigureAwait(false);
             var request = new DescribeAclsRequest { ResourceTypeFilter = Any, ResourceNameFilter = null, PatternTypeFilter = Any, PrincipalFilter = null, HostFilter = null, Operation = Any, PermissionType = Any };
-            var response = await admin.Brokers.AskAsync<DescribeAclsResponse>(broker, request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, "Could not list ACLs", response.ErrorMessage);
+            var response = await admin.Brokers.RequestAsync<DescribeAclsResponse>(broker, request, end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.ErrorCode, "Could not list ACLs", response.ErrorMessage);
             return
             [
                 .. response.Resources.SelectMany(resource => resource.Acls, (resource, rule) => new AccessRule(
@@ -74,7 +74,7 @@ public static class SecurityAdmin
                 }),
             ],
         },
-        answer => answer.Results.Find(result => result.ErrorCode != 0) is { } refused ? (refused.ErrorCode, refused.ErrorMessage) : ((short)0, null),
+        response => response.Results.Find(result => result.ErrorCode != 0) is { } refused ? (refused.ErrorCode, refused.ErrorMessage) : ((short)0, null),
         timeout,
         ct);
 
@@ -101,10 +101,10 @@ public static class SecurityAdmin
                     }),
                 ],
             },
-            answer =>
+            response =>
             {
-                count = answer.FilterResults.Sum(result => result.MatchingAcls.Count);
-                return answer.FilterResults.Find(result => result.ErrorCode != 0) is { } refused ? (refused.ErrorCode, refused.ErrorMessage) : ((short)0, null);
+                count = response.FilterResults.Sum(result => result.MatchingAcls.Count);
+                return response.FilterResults.Find(result => result.ErrorCode != 0) is { } refused ? (refused.ErrorCode, refused.ErrorMessage) : ((short)0, null);
             },
             timeout,
             ct).ConfigureAwait(false);
@@ -136,7 +136,7 @@ public static class SecurityAdmin
         var response = await admin.ChangeAsync<AlterUserScramCredentialsResponse>(
             $"User {user} was not changed",
             request,
-            answer => MustSplit(answer) ? default : (answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage),
+            reply => MustSplit(reply) ? default : (reply.Results[0].ErrorCode, reply.Results[0].ErrorMessage),
             timeout,
             ct).ConfigureAwait(false);
         if (MustSplit(response))
@@ -149,8 +149,8 @@ public static class SecurityAdmin
             }
         }
 
-        bool MustSplit(AlterUserScramCredentialsResponse answer) =>
-            answer.Results[0].ErrorCode == (short)ErrorCode.DuplicateResource && request.Upsertions.Count + request.Deletions.Count > 1;
+        bool MustSplit(AlterUserScramCredentialsResponse reply) =>
+            reply.Results[0].ErrorCode == (short)ErrorCode.DuplicateResource && request.Upsertions.Count + request.Deletions.Count > 1;
     }
 
     private static AlterUserScramCredentialsRequest.ScramCredentialUpsertion Upsertion(string user, string password, ScramMechanism mechanism)

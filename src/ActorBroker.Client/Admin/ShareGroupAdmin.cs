@@ -96,7 +96,7 @@ public static class ShareGroupAdmin
         }
 
         var request = new ShareGroupDescribeRequest { GroupIds = [groupId] };
-        var group = (await broker.AskAsync<ShareGroupDescribeResponse>(request).ConfigureAwait(false)).Groups[0];
+        var group = (await broker.RequestAsync<ShareGroupDescribeResponse>(request).ConfigureAwait(false)).Groups[0];
         var members = group.Members.Select(member => new GroupMember(
             member.MemberId, "", member.ClientId, member.ClientHost, [.. member.SubscribedTopicNames],
             [.. member.Assignment.TopicPartitions.SelectMany(t => t.Partitions, (t, number) => new TopicPartition(t.TopicName, number))]));
@@ -117,14 +117,14 @@ public static class ShareGroupAdmin
         where T : IResponse
     {
         var failure = $"Could not {verb} share group '{groupId}'";
-        return admin.Brokers.TryAsync(failure, AskAsync, timeout, ct);
+        return admin.Brokers.RetryAsync(failure, AskAsync, timeout, ct);
 
         async Task<T> AskAsync(CancellationToken end)
         {
             var coordinator = await admin.Brokers.ToCoordinatorAsync(groupId, end).ConfigureAwait(false);
-            var response = await admin.Brokers.AskAsync<T>(coordinator, request, end).ConfigureAwait(false);
+            var response = await admin.Brokers.RequestAsync<T>(coordinator, request, end).ConfigureAwait(false);
             var (code, message) = errorsOf(response).FirstOrDefault(error => error.Code != 0);
-            Refusal.ThrowIf(code, failure, message);
+            KafkaErrors.ThrowIf(code, failure, message);
             return response;
         }
     }

@@ -55,7 +55,7 @@ public static class TopicAdmin
         ArgumentNullException.ThrowIfNull(topic);
         var request = new CreateTopicsRequest
         {
-            TimeoutMs = admin.BrokersTimeoutMs(timeout),
+            TimeoutMs = admin.ServerTimeoutMs(timeout),
             ValidateOnly = isValidateOnly,
             Topics =
             [
@@ -77,7 +77,7 @@ public static class TopicAdmin
         async Task CreateAsync()
         {
             await admin.ChangeAsync<CreateTopicsResponse>(
-                $"Topic '{topic.Name}' was not created", request, answer => (answer.Topics[0].ErrorCode, answer.Topics[0].ErrorMessage),
+                $"Topic '{topic.Name}' was not created", request, response => (response.Topics[0].ErrorCode, response.Topics[0].ErrorMessage),
                 timeout, ct).ConfigureAwait(false);
             if (!isValidateOnly)
             {
@@ -94,8 +94,8 @@ public static class TopicAdmin
         admin.Brokers.FreshTopics.Remove(topic);
         return admin.ChangeAsync<DeleteTopicsResponse>(
             $"Topic '{topic}' was not deleted",
-            new DeleteTopicsRequest { TopicNames = [topic], TimeoutMs = admin.BrokersTimeoutMs(timeout) },
-            answer => (answer.Responses[0].ErrorCode, answer.Responses[0].ErrorMessage),
+            new DeleteTopicsRequest { TopicNames = [topic], TimeoutMs = admin.ServerTimeoutMs(timeout) },
+            response => (response.Responses[0].ErrorCode, response.Responses[0].ErrorMessage),
             timeout,
             ct,
             isDone: ErrorCode.UnknownTopicOrPartition);
@@ -109,19 +109,19 @@ public static class TopicAdmin
     {
         var request = new CreatePartitionsRequest
         {
-            TimeoutMs = admin.BrokersTimeoutMs(timeout),
+            TimeoutMs = admin.ServerTimeoutMs(timeout),
             ValidateOnly = isValidateOnly,
             Topics = [new() { Name = topic, Count = partitionsTotal, Assignments = null }],
         };
         return admin.ChangeAsync<CreatePartitionsResponse>(
-            $"Could not add partitions to topic '{topic}'", request, answer => (answer.Results[0].ErrorCode, answer.Results[0].ErrorMessage), timeout, ct);
+            $"Could not add partitions to topic '{topic}'", request, response => (response.Results[0].ErrorCode, response.Results[0].ErrorMessage), timeout, ct);
     }
 
     /// <summary>Describes topics, in the order given.</summary>
     /// <exception cref="UnknownTopicOrPartitionException">One of them does not exist.</exception>
     public static Task<IReadOnlyList<TopicDescription>> DescribeTopicsAsync(
         this BrokerAdmin admin, IReadOnlyCollection<string> topics, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyList<TopicDescription>>("Could not describe topics", async end =>
+        admin.Brokers.RetryAsync<IReadOnlyList<TopicDescription>>("Could not describe topics", async end =>
     {
         var response = await admin.Brokers.MetadataAsync(topics, end).ConfigureAwait(false);
         var byName = response.Topics.ToDictionary(topic => topic.Name ?? "", StringComparer.Ordinal);
@@ -132,7 +132,7 @@ public static class TopicAdmin
     /// <param name="withInternal">Whether to include internal topics.</param>
     public static Task<IReadOnlyList<TopicDescription>> ListTopicsAsync(
         this BrokerAdmin admin, bool withInternal = false, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyList<TopicDescription>>("Could not list topics", async end =>
+        admin.Brokers.RetryAsync<IReadOnlyList<TopicDescription>>("Could not list topics", async end =>
     {
         var response = await admin.Brokers.MetadataAsync(null, end).ConfigureAwait(false);
         return [.. response.Topics.Where(topic => withInternal || !topic.IsInternal).OrderBy(topic => topic.Name, StringComparer.Ordinal).Select(Description)];
@@ -141,11 +141,11 @@ public static class TopicAdmin
     /// <summary>Lists all topics as one node sees them, internal ones too.</summary>
     internal static Task<IReadOnlyList<TopicDescription>> ListTopicsOfAsync(
         this BrokerAdmin admin, NodeId node, TimeSpan timeout, CancellationToken ct) =>
-        admin.Brokers.TryAsync<IReadOnlyList<TopicDescription>>($"Could not list the topics of node {node}", async end =>
+        admin.Brokers.RetryAsync<IReadOnlyList<TopicDescription>>($"Could not list the topics of node {node}", async end =>
     {
         var broker = await admin.Brokers.ToNodeAsync(node, end).ConfigureAwait(false);
         var request = new MetadataRequest { Topics = null, AllowAutoTopicCreation = false };
-        var response = await admin.Brokers.AskAsync<MetadataResponse>(broker, request, end).ConfigureAwait(false);
+        var response = await admin.Brokers.RequestAsync<MetadataResponse>(broker, request, end).ConfigureAwait(false);
         return [.. response.Topics.Select(Description)];
     }, timeout, ct);
 
@@ -155,7 +155,7 @@ public static class TopicAdmin
         if (topic.Partitions.Count == 0)
         {
             const string Needed = "Describe on it; to produce, Write; to consume, Read (both include Describe)";
-            Refusal.ThrowIf(topic.ErrorCode, $"Topic '{topic.Name}'", Refusal.OfTopic(topic.ErrorCode.ToSessionError(), Needed));
+            KafkaErrors.ThrowIf(topic.ErrorCode, $"Topic '{topic.Name}'", KafkaErrors.OfTopic(topic.ErrorCode.ToSessionError(), Needed));
         }
 
         return Description(topic);

@@ -22,7 +22,7 @@ internal static class TopicDescriptions
     public static IEnumerable<int> Numbers(this TopicDescription topic) => topic.Partitions.Select(partition => partition.Number);
 
     /// <summary>The numbers of the partitions that have a leader.</summary>
-    public static IEnumerable<int> Led(this TopicDescription topic) => topic.Partitions.Where(partition => partition.Leader != NodeId.None).Select(partition => partition.Number);
+    public static IEnumerable<int> PartitionsWithLeader(this TopicDescription topic) => topic.Partitions.Where(partition => partition.Leader != NodeId.None).Select(partition => partition.Number);
 
     public static int ReplicationFactor(this TopicDescription topic) => topic.Partitions is [var first, ..] ? first.Replicas.Length : 0;
 }

@@ -13,15 +13,15 @@ public static class TransactionAdmin
     /// <param name="openFor">Only those whose transaction is open for longer; null: all.</param>
     public static Task<IReadOnlyList<TransactionSummary>> ListTransactionsAsync(
         this BrokerAdmin admin, TimeSpan? openFor = null, TimeSpan? timeout = null, CancellationToken ct = default) =>
-        admin.Brokers.TryAsync<IReadOnlyList<TransactionSummary>>("Could not list transactions", async end =>
+        admin.Brokers.RetryAsync<IReadOnlyList<TransactionSummary>>("Could not list transactions", async end =>
     {
         var request = new ListTransactionsRequest { DurationFilter = openFor is { } time ? (long)time.TotalMilliseconds : -1 };
         var nodes = (await admin.Brokers.MetadataAsync([], end).ConfigureAwait(false)).Brokers;
         var found = await Task.WhenAll(nodes.Select(async node =>
         {
             var broker = await admin.Brokers.ToNodeAsync(new NodeId(node.NodeId), end).ConfigureAwait(false);
-            var response = await admin.Brokers.AskAsync<ListTransactionsResponse>(broker, request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, $"Could not list the transactions of node {node.NodeId}");
+            var response = await admin.Brokers.RequestAsync<ListTransactionsResponse>(broker, request, end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.ErrorCode, $"Could not list the transactions of node {node.NodeId}");
             return response.TransactionStates;
         })).ConfigureAwait(false);
         return [.. found.SelectMany(transactions => transactions).OrderBy(transaction => transaction.TransactionalId, StringComparer.Ordinal)
@@ -33,13 +33,13 @@ public static class TransactionAdmin
         this BrokerAdmin admin, string transactionalId, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var failure = $"Could not describe transactional id '{transactionalId}'";
-        return admin.Brokers.TryAsync(failure, async end =>
+        return admin.Brokers.RetryAsync(failure, async end =>
         {
             var broker = await admin.Brokers.ToTransactionCoordinatorAsync(transactionalId, end).ConfigureAwait(false);
-            var response = await admin.Brokers.AskAsync<DescribeTransactionsResponse>(broker, new DescribeTransactionsRequest { TransactionalIds = [transactionalId] }, end).ConfigureAwait(false);
+            var response = await admin.Brokers.RequestAsync<DescribeTransactionsResponse>(broker, new DescribeTransactionsRequest { TransactionalIds = [transactionalId] }, end).ConfigureAwait(false);
             var state = response.TransactionStates[0];
             if (state.ErrorCode == (short)ErrorCode.TransactionalIdNotFound) return null;
-            Refusal.ThrowIf(state.ErrorCode, failure);
+            KafkaErrors.ThrowIf(state.ErrorCode, failure);
             return new TransactionDescription(
                 transactionalId,
                 state.TransactionState,
@@ -55,12 +55,12 @@ public static class TransactionAdmin
     public static Task AbortTransactionAsync(this BrokerAdmin admin, string transactionalId, TimeSpan? timeout = null, CancellationToken ct = default)
     {
         var failure = $"Could not abort the transaction of '{transactionalId}'";
-        return admin.Brokers.TryAsync(failure, async end =>
+        return admin.Brokers.RetryAsync(failure, async end =>
         {
             var broker = await admin.Brokers.ToTransactionCoordinatorAsync(transactionalId, end).ConfigureAwait(false);
             var request = new InitProducerIdRequest { TransactionalId = transactionalId, TransactionTimeoutMs = 60_000 };
-            var response = await admin.Brokers.AskAsync<InitProducerIdResponse>(broker, request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, failure);
+            var response = await admin.Brokers.RequestAsync<InitProducerIdResponse>(broker, request, end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.ErrorCode, failure);
             return response;
         }, timeout, ct, isChange: true);
     }
@@ -75,7 +75,7 @@ public static class TransactionAdmin
             {
                 Topics = asked.ByTopic(partition => partition, partition => partition.Partition, (topic, numbers) => new DescribeProducersRequest.TopicRequest { Name = topic, PartitionIndexes = numbers }),
             };
-            var response = await admin.Brokers.AskAsync<DescribeProducersResponse>(broker, request, end).ConfigureAwait(false);
+            var response = await admin.Brokers.RequestAsync<DescribeProducersResponse>(broker, request, end).ConfigureAwait(false);
             return response.Topics.SelectMany(topic => topic.Partitions, (topic, partition) => (new TopicPartition(topic.Name, partition.PartitionIndex), partition))
                 .Select(each => (each.Item1, each.partition.ErrorCode, ProducersOf(each.Item1, each.partition)));
         }, timeout, ct).ConfigureAwait(false);
@@ -101,13 +101,13 @@ public static class TransactionAdmin
         };
         return admin.AskLeadersAsync<bool>($"Could not abort the transaction of producer {producer.ProducerId}", [producer.Partition], async (broker, _, end) =>
         {
-            var response = await admin.Brokers.AskAsync<WriteTxnMarkersResponse>(broker, request, end).ConfigureAwait(false);
+            var response = await admin.Brokers.RequestAsync<WriteTxnMarkersResponse>(broker, request, end).ConfigureAwait(false);
             return [(producer.Partition, response.Markers[0].Topics[0].Partitions[0].ErrorCode, true)];
         }, timeout, ct);
     }
 
-    private static IReadOnlyList<ActiveProducer> ProducersOf(TopicPartition partition, DescribeProducersResponse.PartitionResponse answer) =>
-        [.. answer.ActiveProducers.Select(producer => new ActiveProducer(
+    private static IReadOnlyList<ActiveProducer> ProducersOf(TopicPartition partition, DescribeProducersResponse.PartitionResponse response) =>
+        [.. response.ActiveProducers.Select(producer => new ActiveProducer(
             partition, producer.ProducerId, producer.ProducerEpoch, TimeOf(producer.LastTimestamp), new Offset(producer.CurrentTxnStartOffset)))];
 
     private static DateTimeOffset? TimeOf(long milliseconds) => milliseconds < 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(milliseconds);

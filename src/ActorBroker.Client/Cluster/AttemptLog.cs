@@ -12,14 +12,14 @@ internal sealed class AttemptLog
     public int Count { get; private set; }
 
     /// <summary>Whether any broker has responded, if only to Identify.</summary>
-    public bool HasReachedSomebody { get; private set; }
+    public bool HasReachedBroker { get; private set; }
 
     public SessionError LastError { get; private set; }
 
     public string LastReason { get; private set; } = "";
 
     /// <summary>Whether every address tried has failed in a way that retrying cannot fix, such as not being a Kafka broker.</summary>
-    public bool IsHopeless => _byAddress.Values.All(tried => tried.IsHopeless);
+    public bool IsPermanent => _byAddress.Values.All(tried => tried.IsPermanent);
 
     /// <summary>A readable description of the failure at each address.</summary>
     public string Trouble => BrokerUnavailableException.Describe([.. _byAddress.Select(pair => (pair.Key, pair.Value.Reason))]);
@@ -31,14 +31,14 @@ internal sealed class AttemptLog
         _byAddress[address] = tried with { Count = tried.Count + 1 };
     }
 
-    public void Reached() => HasReachedSomebody = true;
+    public void Reached() => HasReachedBroker = true;
 
     /// <param name="reason">Without the address.</param>
-    public void Failed(string address, SessionError error, string reason, bool isHopeless = false)
+    public void Failed(string address, SessionError error, string reason, bool isPermanent = false)
     {
         LastError = error;
         LastReason = $"{address}: {reason}";
-        _byAddress[address] = _byAddress[address] with { Reason = reason, IsHopeless = isHopeless };
+        _byAddress[address] = _byAddress[address] with { Reason = reason, IsPermanent = isPermanent };
     }
 
     public override string ToString()
@@ -48,5 +48,5 @@ internal sealed class AttemptLog
         return $"{Words.Count(Count, "attempt")}{(Count == 0 ? "" : ": ")}{tried}{more}.{(LastReason.Length == 0 ? "" : " Last: ")}{LastReason}";
     }
 
-    private sealed record Tried(int Count, string Reason, bool IsHopeless);
+    private sealed record Tried(int Count, string Reason, bool IsPermanent);
 }

@@ -11,7 +11,7 @@ internal sealed class ClusterAccess
     /// <summary>A fixed name, since an actor system has one client.</summary>
     public const string ActorName = "actorbroker-client";
 
-    private readonly Func<string, ICanTell> _wayTo;
+    private readonly Func<string, ICanTell> _routeTo;
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IActorRef _actor = ActorRefs.Nobody;
     private ClusterView _view = ClusterView.Empty;
@@ -24,15 +24,15 @@ internal sealed class ClusterAccess
         Connections = new ConnectionFactory(setup.Network, setup.Clock, settings.ClientId, settings.Security, settings.ConnectTimeout);
         Contacts = new ContactList(settings.ContactPoints);
         FirstContact = new FirstContact(settings.FirstContactTimeout);
-        if (setup.WayTo is { } wayTo)
+        if (setup.RouteTo is { } routeTo)
         {
-            _wayTo = address => wayTo(system, address);
+            _routeTo = address => routeTo(system, address);
             return;
         }
 
         var (connections, contacts, timeout) = (Connections, Contacts, settings.RequestTimeout);
         var brokers = system.ActorOf(Props.Create(() => new BrokersActor(connections, contacts, timeout)), $"{ActorName}-brokers");
-        _wayTo = address => new WayToBroker(brokers, address);
+        _routeTo = address => new BrokerRoute(brokers, address);
     }
 
     public ClientSettings Settings { get; }
@@ -55,12 +55,12 @@ internal sealed class ClusterAccess
         return access;
     }
 
-    /// <summary>See <see cref="ContactList.Doubt"/>.</summary>
-    public void Doubt(NodeId node)
+    /// <summary>See <see cref="ContactList.Deprioritize"/>.</summary>
+    public void Deprioritize(NodeId node)
     {
         if (AddressOf(node) is { } address)
         {
-            Contacts.Doubt(address);
+            Contacts.Deprioritize(address);
         }
     }
 
@@ -90,7 +90,7 @@ internal sealed class ClusterAccess
     }
 
     /// <summary>Returns the recipient for requests to, and sessions with, the broker at an address.</summary>
-    public ICanTell WayTo(string address) => _wayTo(address);
+    public ICanTell RouteTo(string address) => _routeTo(address);
 
     /// <summary><c>host:port</c>; null when it is not known.</summary>
     public string? AddressOf(NodeId node) => View.Nodes.TryGetValue(node, out var known) ? known.Address : null;

@@ -9,7 +9,7 @@ namespace ActorBroker.Client.Cluster;
 /// <summary>Owns the client's cluster metadata, and is the parent of its requests. One metadata refresh runs at a time; callers that arrive meanwhile share it or wait for the next.</summary>
 internal sealed class ClusterActor : ReceiveActor, IWithTimers
 {
-    private const long OwnId = 0;    // the ID of the actor's own refreshes
+    private const long BackgroundId = 0;    // the ID of the actor's own refreshes
 
     /// <summary>Long enough that a broker restart causes no warning.</summary>
     private static readonly TimeSpan WarnAfter = TimeSpan.FromSeconds(3);
@@ -20,7 +20,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
     private readonly List<Waiter> _waiters = [];
     private readonly Dictionary<string, long> _describedAt = new(StringComparer.Ordinal);    // the view number of each topic's last refresh
     private long _allDescribedAt;
-    private readonly Reminder _reminder = new();
+    private readonly WarningThrottle _reminder = new();
     private string? _trouble;    // the last connection failure since the last successful refresh
     private bool _isFetching;
 
@@ -31,10 +31,10 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
         Receive<RefreshView>(OnRefresh);
         Receive<BeginRequest>(begin => StartRequest(begin.Id, begin.Plan));
         Receive<Abandon>(OnAbandon);
-        Receive<RenewView>(_ => Renew([]));
+        Receive<RefreshNodes>(_ => RefreshInBackground([]));
         Receive<Fetched>(OnFetched);
         Receive<FetchFailed>(OnFetchFailed);
-        Receive<NobodyAnswers>(OnNobodyAnswers);
+        Receive<AllBrokersUnreachable>(OnAllBrokersUnreachable);
         Receive<FetchTick>(_ => FetchWhenDue());
         Receive<WaiterTick>(OnWaiterTick);
         Receive<MaxAgeTick>(_ => OnMaxAge());
@@ -114,7 +114,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
         var topics = served.Any(waiter => waiter.Topics is null) ? (ImmutableArray<string>?)null
             : [.. served.SelectMany(waiter => waiter.Topics ?? []).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         var self = Self;
-        StartRequest(OwnId, new RequestPlan(
+        StartRequest(BackgroundId, new RequestPlan(
             new DescribeCluster(topics, createMissing),
             typeof(ClusterDescribed),
             _cluster.Settings.RequestTimeout,
@@ -126,7 +126,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
     {
         EndFetch();
         _trouble = null;
-        var view = _cluster.View.Merge(fetched.Answer, fetched.AreAllTopics);
+        var view = _cluster.View.Merge(fetched.Response, fetched.AreAllTopics);
         _cluster.Publish(view);
         NoteAges(view, fetched);
         Complete(waiter => waiter.IsInFetch || IsSatisfied(waiter), waiter => waiter.Succeed(view));
@@ -141,7 +141,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
             _allDescribedAt = view.Number;
         }
 
-        foreach (var topic in fetched.Answer.Topics)
+        foreach (var topic in fetched.Response.Topics)
         {
             _describedAt[topic.Name] = view.Number;
         }
@@ -159,12 +159,12 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
         FetchWhenDue();
     }
 
-    private void OnNobodyAnswers(NobodyAnswers news)
+    private void OnAllBrokersUnreachable(AllBrokersUnreachable report)
     {
-        _trouble = news.Trouble;
-        if ((news.IsOver || news.For >= WarnAfter) && _reminder.IsDue(Now))
+        _trouble = report.Trouble;
+        if ((report.IsOver || report.For >= WarnAfter) && _reminder.IsDue(Now))
         {
-            _logging.Warning("{0}, for {1:0} s now", news.Trouble, news.For.TotalSeconds);
+            _logging.Warning("{0}, for {1:0} s now", report.Trouble, report.For.TotalSeconds);
         }
     }
 
@@ -203,15 +203,15 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
         }
 
         _cluster.Publish(_cluster.View.OnlyKnownTopics());
-        Renew(_cluster.View.Topics.Keys);
+        RefreshInBackground(_cluster.View.Topics.Keys);
     }
 
     /// <summary>Starts a background refresh, unless one is already pending.</summary>
-    private void Renew(IEnumerable<string> topics)
+    private void RefreshInBackground(IEnumerable<string> topics)
     {
-        if (!_waiters.Exists(waiter => waiter.Id == OwnId))
+        if (!_waiters.Exists(waiter => waiter.Id == BackgroundId))
         {
-            OnRefresh(new RefreshView(OwnId, [.. topics], CreateMissing: false, _cluster.View.Number, Waiter.Nobody()));
+            OnRefresh(new RefreshView(BackgroundId, [.. topics], CreateMissing: false, _cluster.View.Number, Waiter.Unobserved()));
         }
     }
 
@@ -228,18 +228,18 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
     private void StartRequest(long id, RequestPlan plan)
     {
         var cluster = _cluster;
-        Context.ActorOf(Props.Create(() => new RequestActor(cluster, plan)), id == OwnId ? null : RequestName(id));
+        Context.ActorOf(Props.Create(() => new RequestActor(cluster, plan)), id == BackgroundId ? null : RequestName(id));
     }
 
     private static string RequestName(long id) => "request-" + id.ToString(CultureInfo.InvariantCulture);
 
     /// <summary>From a request: the view lacks a node, so refresh it.</summary>
-    internal sealed record RenewView : IClusterMessage
+    internal sealed record RefreshNodes : IClusterMessage
     {
-        public static readonly RenewView Instance = new();
+        public static readonly RefreshNodes Instance = new();
     }
 
-    private sealed record Fetched(ClusterDescribed Answer, bool AreAllTopics) : IClusterMessage;
+    private sealed record Fetched(ClusterDescribed Response, bool AreAllTopics) : IClusterMessage;
 
     private sealed record FetchFailed(BrokerException Error) : IClusterMessage;
 
@@ -257,7 +257,7 @@ internal sealed class ClusterActor : ReceiveActor, IWithTimers
         public bool IsInFetch { get; set; }
 
         /// <summary>A completion source for background refreshes, whose failures are only logged.</summary>
-        public static TaskCompletionSource<ClusterView> Nobody()
+        public static TaskCompletionSource<ClusterView> Unobserved()
         {
             var done = new TaskCompletionSource<ClusterView>();
             done.SetCanceled();

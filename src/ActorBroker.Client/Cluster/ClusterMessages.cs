@@ -27,4 +27,4 @@ internal sealed record RequestPlan(
 /// <param name="Trouble">The failure at each address.</param>
 /// <param name="For">The time since a broker last responded, or since the request began.</param>
 /// <param name="IsOver">Whether the request has given up.</param>
-internal sealed record NobodyAnswers(string Trouble, TimeSpan For, bool IsOver) : IClusterMessage;
+internal sealed record AllBrokersUnreachable(string Trouble, TimeSpan For, bool IsOver) : IClusterMessage;

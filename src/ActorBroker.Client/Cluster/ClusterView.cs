@@ -44,17 +44,17 @@ internal sealed record ClusterView(
     };
 
     /// <param name="areAllTopics">Whether the response lists all topics, so that the others are dropped.</param>
-    public ClusterView Merge(ClusterDescribed answer, bool areAllTopics)
+    public ClusterView Merge(ClusterDescribed response, bool areAllTopics)
     {
         var topics = areAllTopics ? Empty.Topics.ToBuilder() : Topics.ToBuilder();
-        foreach (var topic in answer.Topics)
+        foreach (var topic in response.Topics)
         {
             topics[topic.Name] = Topics.TryGetValue(topic.Name, out var known) ? Newer(known, topic) : topic;
         }
 
-        return new ClusterView(Number + 1, answer.ClusterId, answer.Nodes.ToImmutableDictionary(node => node.Id), topics.ToImmutable())
+        return new ClusterView(Number + 1, response.ClusterId, response.Nodes.ToImmutableDictionary(node => node.Id), topics.ToImmutable())
         {
-            Controller = answer.Controller,
+            Controller = response.Controller,
         };
     }
 

@@ -21,8 +21,8 @@ internal sealed class RefreshThrottle(BackoffSettings pauses)
 
     public void Begin(TimeSpan now)
     {
-        var isQuiet = _lastEnd is not { } end || now - end > pauses.Max * 2;
-        _pause = pauses.After(isQuiet ? TimeSpan.Zero : _pause);
+        var wasIdle = _lastEnd is not { } end || now - end > pauses.Max * 2;
+        _pause = pauses.After(wasIdle ? TimeSpan.Zero : _pause);
     }
 
     public void End(TimeSpan now) => _lastEnd = now;

@@ -21,9 +21,9 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
     private int _inRound;
     private int _attempt;
     private TimeSpan _begunAt;
-    private TimeSpan _heardAt;
-    private TimeSpan _heardBefore;
-    private bool _isRoundSilent;
+    private TimeSpan _lastResponseAt;
+    private TimeSpan _previousResponseAt;
+    private bool _hadNoResponseInRound;
     private string _address = "";
     private IActorRef? _watched;
     private bool _isAttemptOpen;
@@ -39,12 +39,12 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         Receive<RequestRefused>(OnRefused);
         Receive<ISessionReply>(OnReply);
         Receive<ActorIdentity>(OnIdentity);
-        Receive<OutOfReach>(OnOutOfReach);
+        Receive<BrokerUnreachable>(OnUnreachable);
         Receive<Terminated>(OnTerminated);
-        Receive<SilenceTick>(tick =>
+        Receive<AttemptTimeout>(tick =>
         {
-            var question = cluster.FirstContact.WasMade ? "" : $": {KafkaConnection.AskOfSilence(cluster.Settings.Security)}";
-            EndAttempt(tick.Attempt, SessionError.None, $"no response within {cluster.Settings.ConnectTimeout.TotalSeconds} s{question}", mustPause: false);
+            var hint = cluster.FirstContact.WasMade ? "" : $": {KafkaConnection.NoResponseHint(cluster.Settings.Security)}";
+            EndAttempt(tick.Attempt, SessionError.None, $"no response within {cluster.Settings.ConnectTimeout.TotalSeconds} s{hint}", mustPause: false);
         });
         Receive<AttemptTick>(_ => BeginAttempt());
         Receive<DeadlineTick>(_ => OnDeadline());
@@ -58,7 +58,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
 
     protected override void PreStart()
     {
-        _begunAt = _heardAt = _heardBefore = Now;
+        _begunAt = _lastResponseAt = _previousResponseAt = Now;
         Timers.StartSingleTimer(nameof(DeadlineTick), new DeadlineTick(), _plan.Timeout);
         BeginAttempt();
     }
@@ -92,14 +92,14 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         _address = address;
         _isAttemptOpen = true;
         _log.Begin(address);
-        var node = _cluster.WayTo(address);
+        var node = _cluster.RouteTo(address);
         node.Tell(new Identify(_attempt), Self);
         if (!RequestRules.MayBeHeld(_plan.Request))
         {
             node.Tell(_plan.Request, Self);
         }
 
-        Timers.StartSingleTimer(nameof(SilenceTick), new SilenceTick(_attempt), _cluster.Settings.ConnectTimeout);
+        Timers.StartSingleTimer(nameof(AttemptTimeout), new AttemptTimeout(_attempt), _cluster.Settings.ConnectTimeout);
     }
 
     private string NextAddress()
@@ -107,7 +107,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         if (_inRound >= _round.Length)
         {
             _round = _cluster.Contacts.InOrder(_cluster.View.Nodes.Values, _group);
-            (_inRound, _isRoundSilent) = (0, true);
+            (_inRound, _hadNoResponseInRound) = (0, true);
         }
 
         return _round[_inRound++];
@@ -130,12 +130,12 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         if (RequestRules.MayBeHeld(_plan.Request))
         {
             _watched = Context.Watch(sessions);
-            Timers.Cancel(nameof(SilenceTick));
+            Timers.Cancel(nameof(AttemptTimeout));
             sessions.Tell(_plan.Request, Self);
         }
     }
 
-    private void OnOutOfReach(OutOfReach node)
+    private void OnUnreachable(BrokerUnreachable node)
     {
         if (!_isAttemptOpen || node.Address != _address)
         {
@@ -144,17 +144,17 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
 
         if (node.Reason == KafkaConnection.Starting)
         {
-            (_heardAt, _isRoundSilent) = (_heardBefore, true);    // the ApiVersions response of a starting node does not count as contact
+            (_lastResponseAt, _hadNoResponseInRound) = (_previousResponseAt, true);    // the ApiVersions response of a starting node does not count as contact
         }
 
-        EndAttempt(_attempt, SessionError.None, node.Reason, mustPause: false, node.IsHopeless);
+        EndAttempt(_attempt, SessionError.None, node.Reason, mustPause: false, node.IsPermanent);
     }
 
     private void Reached()
     {
         _log.Reached();
         _cluster.FirstContact.Make();
-        (_heardBefore, _heardAt, _isRoundSilent) = (_heardAt, Now, false);
+        (_previousResponseAt, _lastResponseAt, _hadNoResponseInRound) = (_lastResponseAt, Now, false);
     }
 
     private void OnTerminated(Terminated terminated)
@@ -176,7 +176,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         }
 
         RememberCoordinator(refused.Error);
-        if (RequestRules.IsTriedAgain(refused.Error))
+        if (RequestRules.IsRetriable(refused.Error))
         {
             EndAttempt(_attempt, refused.Error, $"it refused: {refused.Error}, {refused.Message}", mustPause: refused.Error != SessionError.NotCoordinator);
             return;
@@ -190,7 +190,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         Reached();
         var error = RequestRules.ErrorOf(reply);
         RememberCoordinator(error);
-        if (RequestRules.IsTriedAgain(error))
+        if (RequestRules.IsRetriable(error))
         {
             EndAttempt(_attempt, error, $"it returned {error}", mustPause: error != SessionError.NotCoordinator);
         }
@@ -218,7 +218,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         _hasFollowed = true;
         _log.Failed(_address, SessionError.NotCoordinator, $"it is not the coordinator, {coordinator} is");
         (_isAttemptOpen, _inRound) = (false, _round.Length);    // the next round starts with the coordinator
-        Timers.Cancel(nameof(SilenceTick));
+        Timers.Cancel(nameof(AttemptTimeout));
         BeginAttempt();
         return true;
     }
@@ -248,7 +248,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
     }
 
     /// <param name="mustPause">Whether to back off before the next address. Otherwise it backs off only after the last one.</param>
-    private void EndAttempt(int attempt, SessionError error, string reason, bool mustPause, bool isHopeless = false)
+    private void EndAttempt(int attempt, SessionError error, string reason, bool mustPause, bool isPermanent = false)
     {
         if (attempt != _attempt || !_isAttemptOpen)
         {
@@ -256,8 +256,8 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         }
 
         _isAttemptOpen = false;
-        Timers.Cancel(nameof(SilenceTick));
-        _log.Failed(_address, error, reason, isHopeless);
+        Timers.Cancel(nameof(AttemptTimeout));
+        _log.Failed(_address, error, reason, isPermanent);
         if (_watched is { } watched)
         {
             Context.Unwatch(watched);
@@ -268,12 +268,12 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         if (isRoundOver && error == SessionError.NotCoordinator)
         {
             // The coordinator must be a node that the view lacks.
-            Context.Parent.Tell(ClusterActor.RenewView.Instance);
+            Context.Parent.Tell(ClusterActor.RefreshNodes.Instance);
         }
 
         if (mustPause || isRoundOver)
         {
-            Pause(isRoundOver && _isRoundSilent);
+            Pause(isRoundOver && _hadNoResponseInRound);
         }
         else
         {
@@ -281,20 +281,20 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
         }
     }
 
-    /// <param name="isNobodyThere">Whether all addresses were tried, and no broker responded.</param>
-    private void Pause(bool isNobodyThere)
+    /// <param name="areAllUnreachable">Whether all addresses were tried, and no broker responded.</param>
+    private void Pause(bool areAllUnreachable)
     {
         _hasFollowed = false;
-        var isMisconfigured = isNobodyThere && !_cluster.FirstContact.WasMade && _log.IsHopeless;
-        if (isMisconfigured || _retries.Next(Now - _begunAt, isNobodyThere) is not { } pause)
+        var isMisconfigured = areAllUnreachable && !_cluster.FirstContact.WasMade && _log.IsPermanent;
+        if (isMisconfigured || _retries.Next(Now - _begunAt, areAllUnreachable) is not { } pause)
         {
             FailUnavailable();
             return;
         }
 
-        if (isNobodyThere)
+        if (areAllUnreachable)
         {
-            Context.Parent.Tell(new NobodyAnswers(_log.Trouble, Now - _heardAt, IsOver: false));
+            Context.Parent.Tell(new AllBrokersUnreachable(_log.Trouble, Now - _lastResponseAt, IsOver: false));
         }
 
         Timers.StartSingleTimer(nameof(AttemptTick), new AttemptTick(), pause);
@@ -302,7 +302,7 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
 
     private void OnDeadline()
     {
-        if (!_log.HasReachedSomebody)
+        if (!_log.HasReachedBroker)
         {
             FailUnavailable();
             return;
@@ -319,12 +319,12 @@ internal sealed class RequestActor : ReceiveActor, IWithTimers
 
     private void FailUnavailable()
     {
-        Context.Parent.Tell(new NobodyAnswers(_log.Trouble, Now - _heardAt, IsOver: true));
+        Context.Parent.Tell(new AllBrokersUnreachable(_log.Trouble, Now - _lastResponseAt, IsOver: true));
         Fail(new BrokerUnavailableException(_log.Trouble) { WasNeverAvailable = !_cluster.FirstContact.WasMade });
     }
 
     /// <summary>The attempt's node has not responded within the connect timeout.</summary>
-    private sealed record SilenceTick(int Attempt) : IDeadLetterSuppression;
+    private sealed record AttemptTimeout(int Attempt) : IDeadLetterSuppression;
 
     /// <summary>The backoff has elapsed.</summary>
     private sealed record AttemptTick;

@@ -16,14 +16,14 @@ public sealed class ConnectorCatalog
 
     /// <summary>The partition count of the descriptions topic. Workers divide its partitions, so at most this many have work.</summary>
     private const int WorkersMax = 12;
-    private const int NameLettersMax = 40;
+    private const int NameLengthMax = 40;
     private readonly BrokerClient _client;
 
     /// <exception cref="ArgumentException">The group name is invalid.</exception>
     public ConnectorCatalog(BrokerClient client, string group = DefaultGroup)
     {
         _client = client;
-        GroupId = OwnNames.ConnectPrefix + Checked(group);
+        GroupId = InternalNames.ConnectPrefix + Checked(group);
         Descriptions = new CompactedTopic(client, DescriptionsOf(group), WorkersMax);
         Statuses = new CompactedTopic(client, $"{GroupId}.status");
     }
@@ -36,7 +36,7 @@ public sealed class ConnectorCatalog
     public CompactedTopic Statuses { get; }
 
     /// <summary>The topic of a group's connector descriptions, created with its first connector.</summary>
-    public static string DescriptionsOf(string group) => OwnNames.ConnectorDescriptionsOf(group);
+    public static string DescriptionsOf(string group) => InternalNames.ConnectorDescriptionsOf(group);
 
     /// <summary>A connector's offsets topic. Each has its own, so one connector's open transaction cannot block another.</summary>
     public CompactedTopic PositionsOf(ConnectorDescription connector) => new(_client, $"{GroupId}.positions.{connector.Name}.{connector.Lineage}");
@@ -97,9 +97,9 @@ public sealed class ConnectorCatalog
         new(Statuses.Name, name, JsonSerializer.Serialize(status, ConnectorJson.Default.ConnectorStatus));
 
     /// <returns>Null if it is a valid connector or group name.</returns>
-    internal static string? ProblemWith(string name) => IsName(name) ? null : $"'{name}' cannot be a name: use 1 to {NameLettersMax} lowercase letters, digits and hyphens";
+    internal static string? ProblemWith(string name) => IsName(name) ? null : $"'{name}' cannot be a name: use 1 to {NameLengthMax} lowercase letters, digits and hyphens";
 
-    private static bool IsName(string name) => name.Length is > 0 and <= NameLettersMax && name.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-');
+    private static bool IsName(string name) => name.Length is > 0 and <= NameLengthMax && name.All(character => character is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-');
 
     /// <summary>Validates a connector or group name.</summary>
     /// <exception cref="ArgumentException">The name is invalid.</exception>

@@ -68,7 +68,7 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
     }
 
     /// <summary>Whether records were delivered whose offsets no transaction has received.</summary>
-    public bool HasUncounted => Volatile.Read(ref _yieldedEnd) > Volatile.Read(ref _sentEnd);
+    public bool HasUnsentOffsets => Volatile.Read(ref _yieldedEnd) > Volatile.Read(ref _sentEnd);
 
     /// <summary>Counts all delivered records as processed.</summary>
     public void CountYielded() => MoveTo(new Offset(Volatile.Read(ref _yieldedEnd)));
@@ -100,7 +100,7 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
     public Start Start { get; set; } = start;
 
     /// <summary>Completed when the start offset is resolved.</summary>
-    public TaskCompletionSource? Sought { get; set; }
+    public TaskCompletionSource? SeekDone { get; set; }
 
     /// <summary>Whether a start offset lookup is running.</summary>
     public bool IsBeingResolved { get; set; }
@@ -123,13 +123,13 @@ internal sealed class AssignedPartition(TopicPartition partition, Start start, i
     public LinkedList<Chunk> Chunks { get; } = new();
 
     /// <summary>Whether it is in the round-robin queue of partitions with buffered data.</summary>
-    public bool IsInTurn { get; set; }
+    public bool IsQueued { get; set; }
 
     /// <summary>Whether fetching is suspended until the error has been reported to the application.</summary>
     public bool IsFaulted { get; set; }
 
     /// <summary>Whether the error was reported. Fetching resumes if the application polls again.</summary>
-    public bool IsFaultTold { get; set; }
+    public bool IsFaultReported { get; set; }
 
     /// <summary>Delays the start offset lookup until the OnAssigned callback has completed.</summary>
     public bool IsHeld { get; set; }

@@ -7,12 +7,12 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>Delivers all buffered records as one batch, in order per partition. They are redelivered unless <see cref="Finish"/> is called.</summary>
 /// <param name="ended">Called once.</param>
 internal sealed class BatchEnumerator<TKey, TValue>(
-    IActorRef engine, ConsumerBoard board, ConsumerSettings settings, RecordCursor<TKey, TValue> cursor, Action ended, CancellationToken ct) : IAsyncDisposable
+    IActorRef engine, ConsumerSharedState shared, ConsumerSettings settings, RecordCursor<TKey, TValue> cursor, Action ended, CancellationToken ct) : IAsyncDisposable
 {
     /// <summary>Stop adding chunks at this size: a larger batch adds latency without saving work.</summary>
     private const int EnoughBytes = 1 << 20;
 
-    private readonly ChunkSource _chunks = new(engine, board, ct);
+    private readonly ChunkSource _chunks = new(engine, shared, ct);
     private readonly List<Part> _parts = [];
 
     private bool _isFinished;
@@ -31,7 +31,7 @@ internal sealed class BatchEnumerator<TKey, TValue>(
     {
         get
         {
-            var member = board.Member;    // read first: partitions still assigned afterwards belong to this generation
+            var member = shared.Member;    // read first: partitions still assigned afterwards belong to this generation
             var positions = new Dictionary<TopicPartition, Offset>();
             foreach (var (chunk, next, _) in _parts.Where(part => part.Next is not null))
             {
@@ -86,7 +86,7 @@ internal sealed class BatchEnumerator<TKey, TValue>(
     }
 
     /// <summary>Seeks to the committed offsets, after a commit with an unknown outcome.</summary>
-    public void AskGroup()
+    public void SeekToCommitted()
     {
         foreach (var partition in _parts.Select(part => part.Chunk.Of.Partition).Distinct())
         {

@@ -3,7 +3,7 @@ using Akka.Actor;
 namespace ActorBroker.Client.Consuming;
 
 /// <summary>Takes chunks from the consumer's engine for an enumeration.</summary>
-internal sealed class ChunkSource(IActorRef engine, ConsumerBoard board, CancellationToken ct)
+internal sealed class ChunkSource(IActorRef engine, ConsumerSharedState shared, CancellationToken ct)
 {
     /// <param name="returned">The previous chunk, unless it was already returned.</param>
     /// <returns>Null: there is nothing more.</returns>
@@ -27,12 +27,12 @@ internal sealed class ChunkSource(IActorRef engine, ConsumerBoard board, Cancell
     {
         engine.Tell(command, ActorRefs.NoSender);
         await using var cancelled = ct.UnsafeRegister(static (state, token) => ((TaskCompletionSource<Chunk?>)state!).TrySetCanceled(token), reply);
-        await Task.WhenAny(reply.Task, board.Ended).ConfigureAwait(false);
+        await Task.WhenAny(reply.Task, shared.Ended).ConfigureAwait(false);
         if (reply.Task.IsCompleted)
         {
             return await reply.Task.ConfigureAwait(false);
         }
 
-        return await board.Ended.ConfigureAwait(false) is { } why ? throw why : null;
+        return await shared.Ended.ConfigureAwait(false) is { } why ? throw why : null;
     }
 }

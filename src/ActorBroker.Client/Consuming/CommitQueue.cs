@@ -11,17 +11,17 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>The generation and member ID that a commit is sent with.</summary>
 internal sealed record GroupIdentity(int Generation, string MemberId)
 {
-    public static readonly GroupIdentity Nobody = new(-1, "");
+    public static readonly GroupIdentity None = new(-1, "");
 }
 
 /// <summary>Sends commits one after the other, so that an older one never overtakes a newer one.</summary>
 /// <remarks>Runs inside the engine actor, and calls back there.</remarks>
-internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settings, ConsumerBoard board, IActorRef self, CancellationToken ended)
+internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settings, ConsumerSharedState shared, IActorRef self, CancellationToken ended)
 {
-    private const int RepeatsMax = 100;
+    private const int RetriesMax = 100;
     private readonly Queue<Job> _jobs = new();
     private Job? _sent;
-    private int _repeats;
+    private int _retries;
 
     public bool IsIdle => _sent is null;
 
@@ -54,12 +54,12 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
     }
 
     /// <summary>Whether the commit in flight may be retried.</summary>
-    public bool MayRepeat => _repeats < RepeatsMax;
+    public bool MayRetry => _retries < RetriesMax;
 
     /// <summary>Retries the commit in flight with the member's current epoch.</summary>
-    public void Repeat()
+    public void Retry()
     {
-        _repeats++;
+        _retries++;
         if (_sent is { } job)
         {
             Send(job);
@@ -98,7 +98,7 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
             }
             else
             {
-                (_sent, _repeats) = (job, 0);
+                (_sent, _retries) = (job, 0);
                 Send(job);
             }
         }
@@ -106,7 +106,7 @@ internal sealed class CommitQueue(ClusterAccess cluster, ConsumerSettings settin
 
     private void Send(Job job)
     {
-        var member = board.Member;
+        var member = shared.Member;
         var request = new CommitGroupOffsets(
             settings.GroupId,
             member.Generation,

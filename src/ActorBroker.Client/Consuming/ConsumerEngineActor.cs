@@ -11,15 +11,15 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>Implements one <see cref="Consumer{TKey, TValue}"/>: owns its partitions, fetch streams, positions, group membership and commits.</summary>
 internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposable
 {
-    private static readonly TimeSpan LeavePatience = TimeSpan.FromSeconds(6);
-    private static readonly TimeSpan RepeatPause = TimeSpan.FromMilliseconds(20);
-    private readonly ConsumerBoard _board;
+    private static readonly TimeSpan LeaveTimeout = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan CommitRetryBackoff = TimeSpan.FromMilliseconds(20);
+    private readonly ConsumerSharedState _shared;
     private readonly ClusterAccess _cluster;
     private readonly ConsumerSettings _settings;
-    private readonly PositionFinder _finder;
+    private readonly StartOffsetResolver _resolver;
     private readonly CommitQueue _commits;
-    private readonly HandOut _handOut;
-    private readonly GroupPlace _place;
+    private readonly ChunkDispatcher _dispatcher;
+    private readonly GroupMemberHandle _group;
     private readonly ILoggingAdapter _logging = Context.GetLogger();
     private readonly CancellationTokenSource _ended = new();
     private StreamTable _streams = null!;
@@ -27,20 +27,20 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     private GroupException? _groupError;
     private Revocation? _revocation;
     private TimeSpan _pause;
-    private int _announcements;
+    private int _runningCallbacks;
     private bool _isClosing;
 
-    public ConsumerEngineActor(ConsumerBoard board, ClusterAccess cluster, BrokerAdmin admin, ConsumerSettings settings)
+    public ConsumerEngineActor(ConsumerSharedState shared, ClusterAccess cluster, BrokerAdmin admin, ConsumerSettings settings)
     {
-        _board = board;
+        _shared = shared;
         _cluster = cluster;
         _settings = settings;
-        _finder = new PositionFinder(admin, settings);
-        _commits = new CommitQueue(cluster, settings, board, Self, _ended.Token);
-        _place = new GroupPlace(cluster, settings, board, Context);
-        var turns = new TurnQueue();
-        _handOut = new HandOut(turns);
-        Turns = turns;
+        _resolver = new StartOffsetResolver(admin, settings);
+        _commits = new CommitQueue(cluster, settings, shared, Self, _ended.Token);
+        _group = new GroupMemberHandle(cluster, settings, shared, Context);
+        var readyQueue = new ReadyPartitionQueue();
+        _dispatcher = new ChunkDispatcher(readyQueue);
+        ReadyQueue = readyQueue;
         Receive<TakeCommand>(OnTake);
         Receive<BatchesRead>(OnBatches);
         Receive<StreamEnded>(OnStreamEnded);
@@ -48,38 +48,38 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         Receive<IConsumerCommand>(OnCommand);
         Receive<LinkOpened>(opened => _streams.OnLinkOpened(opened, _partitions.All));
         Receive<LinkClosed>(closed => _streams.OnLinkClosed(closed, _partitions.All));
-        Receive<ViewRenewed>(OnViewRenewed);
-        Receive<RenewTick>(_ => _streams.OnRenewTick(_partitions.All));
+        Receive<MetadataRefreshed>(OnMetadataRefreshed);
+        Receive<RefreshTick>(_ => _streams.OnRefreshTick(_partitions.All));
         Receive<RelinkTick>(tick => _streams.OnRelink(tick, _partitions.All));
         Receive<ReopenTick>(tick => _streams.Open(tick.Partition));
         Receive<PositionsFound>(OnPositionsFound);
         Receive<ResolveTick>(_ => _partitions.Resolve());
         Receive<CommitDone>(OnCommitDone);
-        Receive<RepeatTick>(_ => _commits.Repeat());
+        Receive<CommitRetryTick>(_ => _commits.Retry());
         Receive<CommitTick>(_ => OnCommitTick());
         Receive<ServeTick>(_ => Serve());
         Receive<AssignedByGroup>(OnAssignedByGroup);
-        Receive<RevokeCommand>(revoke => Revoke(revoke.AreLost, mayWait: true, GivenUp, revoke.Only));
-        Receive<MemberMoved>(moved => _board.Member = moved.Identity);
-        Receive<ClassicGroupNeeded>(needed => !_isClosing, needed => _place.BecomeClassic(needed.Topics));
+        Receive<RevokeCommand>(revoke => Revoke(revoke.AreLost, mayWait: true, ConfirmRevoked, revoke.Only));
+        Receive<MemberIdentityChanged>(moved => _shared.Member = moved.Identity);
+        Receive<ClassicGroupNeeded>(needed => !_isClosing, needed => _group.BecomeClassic(needed.Topics));
         Receive<RevokeTick>(_ => ContinueRevocation());
-        Receive<BrokerUnavailableException>(_handOut.TellUnavailable);
+        Receive<BrokerUnavailableException>(_dispatcher.FailUnavailable);
         Receive<GroupFailed>(OnGroupFailed);
-        Receive<ApplicationCall>(OnApplicationCalled);
+        Receive<RebalanceCallback>(OnCallbackCompleted);
         Receive<LeftGroup>(_ => End());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private TurnQueue Turns { get; }
+    private ReadyPartitionQueue ReadyQueue { get; }
 
     private bool IsAtMostOnce => _settings.Delivery == Delivery.AtMostOnce;
 
     protected override void PreStart()
     {
-        _streams = new StreamTable(_cluster, _settings.IsolationLevel, Turns, Context, Timers, _ended.Token);
+        _streams = new StreamTable(_cluster, _settings.IsolationLevel, ReadyQueue, Context, Timers, _ended.Token);
         _partitions = new PartitionTable(
-            _board, _settings, _finder, _streams, _handOut, Context, Timers, _cluster.Settings.MetadataBackoff.Max, _ended.Token);
+            _shared, _settings, _resolver, _streams, _dispatcher, Context, Timers, _cluster.Settings.MetadataBackoff.Max, _ended.Token);
         if (_settings.HasGroup && !IsAtMostOnce && _settings.CommitInterval is { } interval)
         {
             Timers.StartPeriodicTimer(new CommitTick(), new CommitTick(), interval);
@@ -100,8 +100,8 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     {
         _ended.Cancel();
         _commits.End(why ?? new ClientClosedException("The consumer is disposed."));
-        _handOut.End(why);
-        _board.End(why);
+        _dispatcher.End(why);
+        _shared.End(why);
     }
 
     private void OnCommand(IConsumerCommand command)
@@ -115,8 +115,8 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
                 Revoke(areLost: false, mayWait: false, () => _partitions.Add(assign.Partitions, isHeld: false));
                 break;
             case SubscribeCommand subscribe when !_isClosing:
-                _partitions.IsOfGroup = true;
-                _place.Take(subscribe.Topics);
+                _partitions.IsGroupManaged = true;
+                _group.Subscribe(subscribe.Topics);
                 break;
             case SeekCommand seek:
                 OnSeek(seek);
@@ -128,7 +128,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
                 OnCommit(commit);
                 break;
             case TakeMoreCommand more:
-                _handOut.GiveMore(more.Reply, mayGive: _revocation is null && _announcements == 0);
+                _dispatcher.GiveMore(more.Reply, mayGive: _revocation is null && _runningCallbacks == 0);
                 break;
             case GiveBackCommand back:
                 TakeBack(back.Returned);
@@ -143,15 +143,15 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     private void OnTake(TakeCommand take)
     {
         TakeBack(take.Returned);
-        _handOut.Ask(take.Reply);
+        _dispatcher.Poll(take.Reply);
         if (_groupError is not null)
         {
-            _handOut.Fault(null, _groupError);
+            _dispatcher.Fault(null, _groupError);
         }
 
-        foreach (var partition in _partitions.All.Where(partition => partition.IsFaultTold).ToArray())
+        foreach (var partition in _partitions.All.Where(partition => partition.IsFaultReported).ToArray())
         {
-            (partition.IsFaulted, partition.IsFaultTold) = (false, false);
+            (partition.IsFaulted, partition.IsFaultReported) = (false, false);
             _streams.Open(partition);
             _partitions.Resolve();
         }
@@ -162,7 +162,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     private void OnEndEnumeration(EndEnumeration end)
     {
         TakeBack(end.Returned);
-        _handOut.EndEnumeration();
+        _dispatcher.EndEnumeration();
         ApplicationIsFree();
     }
 
@@ -179,7 +179,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
                 _streams.Consumed(returned.Chunk);
                 break;
             case ChunkState.Unfinished:
-                Turns.PutBack(returned.Chunk);
+                ReadyQueue.PutBack(returned.Chunk);
                 break;
             default:
                 _partitions.Replace(returned.Chunk.Of, returned.Chunk.Of.Position is { } position ? Start.At(position) : returned.Chunk.Of.Start);
@@ -200,24 +200,24 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
 
     private void Serve()
     {
-        if (_announcements > 0)
+        if (_runningCallbacks > 0)
         {
             return;
         }
 
-        if (_board.IsAtEnd)
+        if (_shared.IsAtEnd)
         {
-            _handOut.End(null);
+            _dispatcher.End(null);
         }
         else if (!IsAtMostOnce)
         {
-            _handOut.Serve();
+            _dispatcher.Serve();
         }
-        else if (_handOut.BeginCommit() is { } chunk)
+        else if (_dispatcher.BeginCommit() is { } chunk)
         {
             if (chunk.Of.Committed >= chunk.Next)
             {
-                _handOut.EndCommit(isStored: true);
+                _dispatcher.EndCommit(isStored: true);
             }
             else
             {
@@ -231,14 +231,14 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         if (error is null)
         {
             (chunk.Of.Committed, _pause) = (chunk.Next, TimeSpan.Zero);
-            _handOut.EndCommit(isStored: true);
+            _dispatcher.EndCommit(isStored: true);
             Serve();
             return;
         }
 
-        _handOut.EndCommit(isStored: false);
-        _place.TellRefusal(error);
-        if (!_place.IsTaken && !error.IsRetriable)
+        _dispatcher.EndCommit(isStored: false);
+        _group.ReportCommitError(error);
+        if (!_group.IsSubscribed && !error.IsRetriable)
         {
             _partitions.Fault(chunk.Of, error);
             Serve();
@@ -272,13 +272,13 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
             return;
         }
 
-        var isHopeless = IsHopeless(ended.Error);
-        _streams.OnEnded(partition, ended, willReopen: !isHopeless && ended.Error != SessionError.OffsetOutOfRange);
+        var isFatal = IsFatal(ended.Error);
+        _streams.OnEnded(partition, ended, willReopen: !isFatal && ended.Error != SessionError.OffsetOutOfRange);
         if (ended.Error == SessionError.OffsetOutOfRange)
         {
             _partitions.OnOutOfRange(partition, ended);
         }
-        else if (isHopeless)
+        else if (isFatal)
         {
             var reason = ended.Error == SessionError.NotAllowed
                 ? $"this client needs Read on its topic ({ended.Message})"
@@ -289,10 +289,10 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         Serve();
     }
 
-    private void OnViewRenewed(ViewRenewed renewed)
+    private void OnMetadataRefreshed(MetadataRefreshed renewed)
     {
-        _streams.OnViewRenewed(renewed, _partitions.All);
-        if (renewed.Error is null && !_place.IsTaken)
+        _streams.OnMetadataRefreshed(renewed, _partitions.All);
+        if (renewed.Error is null && !_group.IsSubscribed)
         {
             foreach (var partition in _partitions.All.Where(IsGone).ToArray())
             {
@@ -308,9 +308,9 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         && _cluster.View.Topics.TryGetValue(partition.Partition.Topic, out var topic) && topic.Error == SessionError.UnknownTopicOrPartition;
 
     /// <summary>Whether reopening the stream would fail in the same way.</summary>
-    private bool IsHopeless(SessionError error) => error switch
+    private bool IsFatal(SessionError error) => error switch
     {
-        SessionError.UnknownTopicOrPartition => !_place.IsTaken,
+        SessionError.UnknownTopicOrPartition => !_group.IsSubscribed,
         SessionError.Unknown or SessionError.None or SessionError.CreditExceeded or SessionError.OffsetOutOfRange => false,
         _ => !SessionErrors.IsRetriable(error),
     };
@@ -332,7 +332,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
             return;
         }
 
-        _partitions.Replace(old, start).Sought = seek.Done;
+        _partitions.Replace(old, start).SeekDone = seek.Done;
         _partitions.Resolve();
     }
 
@@ -342,7 +342,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         {
             if (_partitions.Find(partition) is { } assigned)
             {
-                Turns.Offer(assigned);
+                ReadyQueue.Offer(assigned);
             }
         }
 
@@ -355,15 +355,15 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     {
         if (commit.Offsets is { } offsets)
         {
-            _commits.Add(offsets, error => Answer(commit.Done, error), commit.Metadata);
+            _commits.Add(offsets, error => CompleteCommit(commit.Done, error), commit.Metadata);
         }
         else
         {
-            _commits.AddPositions(_partitions.All, isEverything: false, error => Answer(commit.Done, error));
+            _commits.AddPositions(_partitions.All, isEverything: false, error => CompleteCommit(commit.Done, error));
         }
     }
 
-    private void Answer(TaskCompletionSource done, BrokerException? error)
+    private void CompleteCommit(TaskCompletionSource done, BrokerException? error)
     {
         if (error is null)
         {
@@ -371,16 +371,16 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
             return;
         }
 
-        _place.TellRefusal(error);
+        _group.ReportCommitError(error);
         done.TrySetException(error);
     }
 
     private void OnCommitDone(CommitDone done)
     {
-        if (done.Error?.Error == SessionError.StaleMemberEpoch && _commits.MayRepeat)
+        if (done.Error?.Error == SessionError.StaleMemberEpoch && _commits.MayRetry)
         {
-            _place.TellRefusal(done.Error);    // the next heartbeat returns the current epoch
-            Timers.StartSingleTimer(new RepeatTick(), new RepeatTick(), RepeatPause);
+            _group.ReportCommitError(done.Error);    // the next heartbeat returns the current epoch
+            Timers.StartSingleTimer(new CommitRetryTick(), new CommitRetryTick(), CommitRetryBackoff);
         }
         else
         {
@@ -401,7 +401,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         if (error is not null)
         {
             _logging.Warning("Offsets of group {0} were not committed: {1}", _settings.GroupId, error.Message);
-            _place.TellRefusal(error);
+            _group.ReportCommitError(error);
         }
     }
 
@@ -414,12 +414,12 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
             return;
         }
 
-        _board.Member = assigned.Identity;
+        _shared.Member = assigned.Identity;
         var added = _partitions.Add(assigned.Partitions.Distinct().Select(partition => new TopicPartitionStart(partition, Start.Committed)), isHeld: _settings.OnAssigned is not null);
-        if (_settings.OnAssigned is { } tell)
+        if (_settings.OnAssigned is { } callback)
         {
-            _announcements++;
-            ApplicationCall.Begin(() => tell(assigned.Partitions), "OnAssigned", added, Self);
+            _runningCallbacks++;
+            RebalanceCallback.Begin(() => callback(assigned.Partitions), "OnAssigned", added, Self);
         }
     }
 
@@ -428,7 +428,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
         _groupError = failed.Error;
         _logging.Error("This consumer is not a member of group {0}: {1}", _settings.GroupId, failed.Error.Message);
         Revoke(areLost: true, mayWait: false, () => { });
-        _handOut.Fault(null, failed.Error);
+        _dispatcher.Fault(null, failed.Error);
         Serve();
     }
 
@@ -436,11 +436,11 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     /// <param name="only">Null: all.</param>
     private void Revoke(bool areLost, bool mayWait, Action then, ImmutableArray<TopicPartition>? only = null)
     {
-        if (_revocation is { } under)
+        if (_revocation is { } running)
         {
-            under.AreLost |= areLost;
-            under.Then = _isClosing ? under.Then : under.IsPart && only is null ? () => Revoke(areLost, mayWait, then) : then;
-            if (under.IsWaiting && !mayWait)
+            running.AreLost |= areLost;
+            running.Then = _isClosing ? running.Then : running.IsPart && only is null ? () => Revoke(areLost, mayWait, then) : then;
+            if (running.IsWaiting && !mayWait)
             {
                 ContinueRevocation();
             }
@@ -458,12 +458,12 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
 
         foreach (var partition in revoked)
         {
-            _board.TakeAway(partition);
+            _shared.Revoke(partition);
             _streams.Close(partition);
-            partition.Sought?.TrySetException(new InvalidOperationException($"{partition.Partition} is not assigned to this consumer any more."));
+            partition.SeekDone?.TrySetException(new InvalidOperationException($"{partition.Partition} is not assigned to this consumer any more."));
         }
 
-        _revocation = new Revocation(revoked, isPart: only is not null, areLost, then) { IsWaiting = mayWait && !areLost && _settings.WaitsForApplication && _handOut.IsBusy };
+        _revocation = new Revocation(revoked, isPart: only is not null, areLost, then) { IsWaiting = mayWait && !areLost && _settings.WaitsForApplication && _dispatcher.IsBusy };
         if (_revocation.IsWaiting)
         {
             Timers.StartSingleTimer(new RevokeTick(), new RevokeTick(), _settings.RebalanceTimeout * 0.75);   // the rest is for the commit
@@ -483,26 +483,26 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
 
         Timers.Cancel(new RevokeTick());
         revocation.IsWaiting = false;
-        if (!revocation.AreLost && _settings.CommitsItself)
+        if (!revocation.AreLost && _settings.AutoCommits)
         {
             _commits.AddPositions(_partitions.All, isEverything: IsAtMostOnce, error =>
             {
                 LogCommitError(error);
-                TellRevoked();
+                CallOnRevoked();
             });
         }
         else
         {
-            TellRevoked();
+            CallOnRevoked();
         }
     }
 
-    private void TellRevoked()
+    private void CallOnRevoked()
     {
-        if (_settings.OnRevoked is { } tell && _place.IsTaken)
+        if (_settings.OnRevoked is { } callback && _group.IsSubscribed)
         {
-            var told = new PartitionsRevoked([.. _revocation!.Partitions.Select(partition => partition.Partition)], _revocation.AreLost);
-            ApplicationCall.Begin(() => tell(told), "OnRevoked", null, Self);
+            var notice = new PartitionsRevoked([.. _revocation!.Partitions.Select(partition => partition.Partition)], _revocation.AreLost);
+            RebalanceCallback.Begin(() => callback(notice), "OnRevoked", null, Self);
         }
         else
         {
@@ -527,27 +527,27 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
     {
         if (!isPart)
         {
-            _board.Member = GroupIdentity.Nobody;
+            _shared.Member = GroupIdentity.None;
         }
     }
 
-    private void GivenUp() => _place.Tell(new PartitionsGivenUp());
+    private void ConfirmRevoked() => _group.Tell(new RevocationCompleted());
 
-    private void OnApplicationCalled(ApplicationCall told)
+    private void OnCallbackCompleted(RebalanceCallback notice)
     {
-        if (told.Error is not null)
+        if (notice.Error is not null)
         {
-            _handOut.Fault(null, told.Error);
+            _dispatcher.Fault(null, notice.Error);
         }
 
-        if (told.Assigned is null)
+        if (notice.Assigned is null)
         {
             EndRevocation();
         }
         else
         {
-            _announcements--;
-            foreach (var partition in told.Assigned)
+            _runningCallbacks--;
+            foreach (var partition in notice.Assigned)
             {
                 partition.IsHeld = false;
             }
@@ -576,14 +576,14 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
 
     private void LeaveGroup()
     {
-        if (!_place.IsTaken)
+        if (!_group.IsSubscribed)
         {
             End();
             return;
         }
 
-        _place.Tell(new LeaveCommand());
-        Timers.StartSingleTimer(new LeftGroup(), new LeftGroup(), LeavePatience);
+        _group.Tell(new LeaveCommand());
+        Timers.StartSingleTimer(new LeftGroup(), new LeftGroup(), LeaveTimeout);
     }
 
     private void End()
@@ -594,7 +594,7 @@ internal sealed class ConsumerEngineActor : ReceiveActor, IWithTimers, IDisposab
 
     private sealed record CommitTick;
 
-    private sealed record RepeatTick;
+    private sealed record CommitRetryTick;
 
     private sealed record ServeTick;
 

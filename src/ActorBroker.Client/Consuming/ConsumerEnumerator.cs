@@ -4,12 +4,12 @@ using Akka.Actor;
 namespace ActorBroker.Client.Consuming;
 
 /// <summary>One enumeration: takes chunks from the engine, and records out of them.</summary>
-/// <param name="handBack">Null: the consumer has no retries.</param>
+/// <param name="forwarder">Null: the consumer has no retries.</param>
 internal sealed class ConsumerEnumerator<TKey, TValue>(
-    IActorRef engine, ConsumerBoard board, RecordCursor<TKey, TValue> cursor, Delivery delivery, HandBack? handBack, Action ended, CancellationToken ct)
+    IActorRef engine, ConsumerSharedState shared, RecordCursor<TKey, TValue> cursor, Delivery delivery, RetryForwarder? forwarder, Action ended, CancellationToken ct)
     : IAsyncEnumerator<ConsumeResult<TKey, TValue>>
 {
-    private readonly ChunkSource _chunks = new(engine, board, ct);
+    private readonly ChunkSource _chunks = new(engine, shared, ct);
     private ReturnedChunk? _returned;
     private ConsumeResult<TKey, TValue>? _current;
     private bool _isOver;
@@ -19,7 +19,7 @@ internal sealed class ConsumerEnumerator<TKey, TValue>(
     /// <summary>The partition of the current record.</summary>
     public AssignedPartition? CurrentOf => cursor.Chunk?.Of;
 
-    public ValueTask<bool> MoveNextAsync() => handBack is null ? Next() : NextAfterHandingBack(handBack);
+    public ValueTask<bool> MoveNextAsync() => forwarder is null ? Next() : NextAfterForwarding(forwarder);
 
     public ValueTask DisposeAsync()
     {
@@ -42,7 +42,7 @@ internal sealed class ConsumerEnumerator<TKey, TValue>(
     }
 
     /// <summary>Forwards the current record if it failed. Records that cannot be deserialized are forwarded without being delivered.</summary>
-    private async ValueTask<bool> NextAfterHandingBack(HandBack to)
+    private async ValueTask<bool> NextAfterForwarding(RetryForwarder to)
     {
         do
         {
@@ -92,7 +92,7 @@ internal sealed class ConsumerEnumerator<TKey, TValue>(
         }
 
         _current = record;
-        if (handBack is not null)
+        if (forwarder is not null)
         {
             chunk.Of.LastReceipt = record.Receipt;
         }

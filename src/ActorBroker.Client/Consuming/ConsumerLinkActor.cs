@@ -17,7 +17,7 @@ internal sealed class ConsumerLinkActor : ReceiveActor, IWithTimers
         (_id, _node, _connectTimeout) = (id, node, connectTimeout);
         Receive<ConsumerOpened>(OnOpened);
         Receive<RequestRefused>(refused => End(refused.Error, refused.Message));
-        Receive<OutOfReach>(broker => End(SessionError.None, $"{broker.Address}: {broker.Reason}"));
+        Receive<BrokerUnreachable>(broker => End(SessionError.None, $"{broker.Address}: {broker.Reason}"));
         Receive<OpenTick>(_ => End(SessionError.TimedOut, $"no session was opened within {_connectTimeout}"));
     }
 

@@ -5,7 +5,7 @@ using Akka.Event;
 
 namespace ActorBroker.Client.Consuming;
 
-/// <summary>A local message from the application to the engine. Callers detect a stopped engine through <see cref="ConsumerBoard.Ended"/>.</summary>
+/// <summary>A local message from the application to the engine. Callers detect a stopped engine through <see cref="ConsumerSharedState.Ended"/>.</summary>
 internal interface IConsumerCommand : IDeadLetterSuppression;
 
 /// <summary>Replaces the assignment.</summary>

@@ -59,7 +59,7 @@ internal sealed record ConsumerSettings(
     public bool HasGroup => GroupId.Length > 0;
 
     /// <summary>Whether offsets are committed automatically.</summary>
-    public bool CommitsItself => HasGroup && (CommitInterval is not null || Delivery == Delivery.AtMostOnce);
+    public bool AutoCommits => HasGroup && (CommitInterval is not null || Delivery == Delivery.AtMostOnce);
 
     /// <summary>The retry topic always resets to earliest: all its records are for this group, even those written before its first commit.</summary>
     public OffsetReset ResetOf(TopicPartition partition) => partition.Topic == RetryTopic ? OffsetReset.Earliest : OffsetReset;

@@ -7,7 +7,7 @@ namespace ActorBroker.Client;
 /// <summary>Reads offset ranges of a partition without a consumer, for random access.</summary>
 internal static class PartitionRecords
 {
-    private const int StretchBytes = 256 * ByteSizes.KiB;
+    private const int RangeBytes = 256 * ByteSizes.KiB;
 
     /// <summary>Reads one fetch's worth of records. If the log starts after <paramref name="from"/>, returns that gap without records.</summary>
     /// <returns>The records and the next offset, which equals <paramref name="from"/> if nothing is available.</returns>
@@ -18,7 +18,7 @@ internal static class PartitionRecords
         BatchSlice slice;
         try
         {
-            slice = await batches.ReadAsync(from, StretchBytes, ct: ct).ConfigureAwait(false);
+            slice = await batches.ReadAsync(from, RangeBytes, ct: ct).ConfigureAwait(false);
         }
         catch (OffsetOutOfRangeException)
         {
@@ -29,7 +29,7 @@ internal static class PartitionRecords
 
         List<RawRecord> records = [];
         var cursor = new RecordCursor<byte[]?, byte[]?>(Deserializers.Default<byte[]?>(), Deserializers.Default<byte[]?>());
-        var partition = new AssignedPartition(batches.Partition, Start.At(from), StretchBytes);
+        var partition = new AssignedPartition(batches.Partition, Start.At(from), RangeBytes);
         foreach (var piece in slice.Pieces)
         {
             cursor.Load(new Chunk(partition, piece, slice.Next));
@@ -40,7 +40,7 @@ internal static class PartitionRecords
     }
 
     /// <summary>The records from one offset to before another, as far as they can be read now.</summary>
-    public static async IAsyncEnumerable<IEnumerable<RawRecord>> ReadStretchesAsync(
+    public static async IAsyncEnumerable<IEnumerable<RawRecord>> ReadRangesAsync(
         this BrokerAdmin admin, PartitionBatches batches, Offset from, Offset end, [EnumeratorCancellation] CancellationToken ct)
     {
         while (from < end)

@@ -13,11 +13,11 @@ namespace ActorBroker.Client.Consuming;
 /// <remarks>Runs inside the engine actor.</remarks>
 /// <param name="pause">The backoff after a failed offset lookup.</param>
 internal sealed class PartitionTable(
-    ConsumerBoard board,
+    ConsumerSharedState shared,
     ConsumerSettings settings,
-    PositionFinder finder,
+    StartOffsetResolver resolver,
     StreamTable streams,
-    HandOut handOut,
+    ChunkDispatcher dispatcher,
     IActorContext context,
     ITimerScheduler timers,
     TimeSpan pause,
@@ -26,10 +26,10 @@ internal sealed class PartitionTable(
     private readonly Dictionary<TopicPartition, AssignedPartition> _assigned = [];
     private readonly ILoggingAdapter _logging = context.GetLogger();
     private readonly IActorRef _self = context.Self;
-    private readonly Reminder _reminder = new();
+    private readonly WarningThrottle _warnings = new();
 
     /// <summary>Whether a group assigns the partitions. An unknown partition is then retried, because metadata may be stale.</summary>
-    public bool IsOfGroup { get; set; }
+    public bool IsGroupManaged { get; set; }
 
     public IReadOnlyCollection<AssignedPartition> All => _assigned.Values;
 
@@ -73,14 +73,14 @@ internal sealed class PartitionTable(
         var next = reset == OffsetReset.Earliest ? ended.LogStart : ended.HighWatermark;
         if (next <= wanted)
         {
-            Replace(partition, PositionFinder.AfterReset(reset));    // the log was truncated
+            Replace(partition, StartOffsetResolver.AfterReset(reset));    // the log was truncated
             Resolve();
             return;
         }
 
         // What is buffered is still good: it lies before the gap.
         partition.NextFetch = next;
-        if (partition.Chunks.Count == 0 && !handOut.IsBusy)
+        if (partition.Chunks.Count == 0 && !dispatcher.IsBusy)
         {
             partition.MoveTo(next);
         }
@@ -91,9 +91,9 @@ internal sealed class PartitionTable(
     public void Fault(AssignedPartition partition, BrokerException error)
     {
         partition.IsFaulted = true;
-        partition.Sought?.TrySetException(error);
-        partition.Sought = null;
-        handOut.Fault(partition, error);
+        partition.SeekDone?.TrySetException(error);
+        partition.SeekDone = null;
+        dispatcher.Fault(partition, error);
     }
 
     public AssignedPartition[] Add(IEnumerable<TopicPartitionStart> partitions, bool isHeld)
@@ -119,14 +119,14 @@ internal sealed class PartitionTable(
         }
     }
 
-    private void Publish() => board.Assigned = _assigned.ToFrozenDictionary();
+    private void Publish() => shared.Assigned = _assigned.ToFrozenDictionary();
 
     /// <summary>Replaces a partition's state, for a seek.</summary>
     public AssignedPartition Replace(AssignedPartition old, Start start)
     {
         old.Withdraw();
         streams.Close(old);
-        old.Sought?.TrySetResult();
+        old.SeekDone?.TrySetResult();
         var next = new AssignedPartition(old.Partition, start, settings.ShareBytes(_assigned.Count))
         {
             End = old.End,
@@ -154,7 +154,7 @@ internal sealed class PartitionTable(
             partition.IsBeingResolved = true;
         }
 
-        finder.Find([.. open.Select(partition => (partition.Partition, partition.Start))], ended).PipeTo(
+        resolver.Find([.. open.Select(partition => (partition.Partition, partition.Start))], ended).PipeTo(
             _self, _self, found => new PositionsFound(open, found, null), error => new PositionsFound(open, [], error));
     }
 
@@ -186,17 +186,17 @@ internal sealed class PartitionTable(
             }
 
             var position = one.Position;
-            if (partition.FoundCommit is null && settings.OnCommitFound is { } tell)
+            if (partition.FoundCommit is null && settings.OnCommitFound is { } callback)
             {
                 partition.FoundCommit = new CommittedOffset(one.Position, LeaderEpoch.None, one.Metadata);
-                position = tell(partition);
+                position = callback(partition);
             }
 
             partition.MoveTo(position);
             partition.NextFetch = position;
             partition.Committed = one.Committed == Offset.None ? partition.Committed : one.Committed;
-            partition.Sought?.TrySetResult();
-            partition.Sought = null;
+            partition.SeekDone?.TrySetResult();
+            partition.SeekDone = null;
             streams.Open(partition);
         }
     }
@@ -204,18 +204,18 @@ internal sealed class PartitionTable(
     private void OnPositionsNotFound(PositionsFound found)
     {
         var error = found.Error as BrokerException ?? new BrokerException(SessionError.None, false, found.Error!.Message, found.Error);
-        if (error.IsRetriable && (IsOfGroup || error is not UnknownTopicOrPartitionException))
+        if (error.IsRetriable && (IsGroupManaged || error is not UnknownTopicOrPartitionException))
         {
             if (error is BrokerUnavailableException { WasNeverAvailable: true } never)
             {
-                handOut.TellUnavailable(never);
+                dispatcher.FailUnavailable(never);
                 foreach (var partition in found.For)
                 {
-                    partition.Sought?.TrySetException(never);
+                    partition.SeekDone?.TrySetException(never);
                 }
             }
 
-            if (_reminder.IsDue(context.System.Scheduler.MonotonicClock))
+            if (_warnings.IsDue(context.System.Scheduler.MonotonicClock))
             {
                 _logging.Warning("Could not look up offsets yet: {0}", error.Message);
             }
@@ -231,7 +231,7 @@ internal sealed class PartitionTable(
     }
 }
 
-/// <summary>The result of <see cref="PositionFinder"/>, or its failure.</summary>
+/// <summary>The result of <see cref="StartOffsetResolver"/>, or its failure.</summary>
 internal sealed record PositionsFound(ImmutableArray<AssignedPartition> For, ImmutableArray<FoundStart> Found, Exception? Error) : IDeadLetterSuppression;
 
 /// <summary>Timer: retry the start offset lookup.</summary>

@@ -79,7 +79,7 @@ internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDese
 
         _at += batch.SizeInBytes;
         var position = chunk.Of.Position ?? Offset.Zero;
-        if (_aborted?.Have(batch) == true || batch.IsControl || batch.LastOffset < position)
+        if (_aborted?.IsAborted(batch) == true || batch.IsControl || batch.LastOffset < position)
         {
             return;
         }
@@ -143,8 +143,8 @@ internal sealed class RecordCursor<TKey, TValue>(IDeserializer<TKey> keys, IDese
             && chunk.Batches.Span.Overlaps(bytes.Span, out var at))
         {
             // The chunk is garbage collected and never reused, so a slice of it needs no copy.
-            var there = chunk.Batches.Slice(at, bytes.Span.Length);
-            return Unsafe.As<ReadOnlyMemory<byte>, T>(ref there);
+            var slice = chunk.Batches.Slice(at, bytes.Span.Length);
+            return Unsafe.As<ReadOnlyMemory<byte>, T>(ref slice);
         }
 
         return deserializer.Deserialize(bytes.Span);

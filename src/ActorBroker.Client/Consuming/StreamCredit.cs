@@ -3,7 +3,7 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>Flow control for one partition. Buffered bytes plus outstanding credit never exceed its share of the buffer, except by the one batch that a node may send on its last byte of credit.</summary>
 internal sealed class StreamCredit(int shareBytes)
 {
-    private long _atNode;
+    private long _outstanding;
 
     /// <summary>The limit on buffered bytes plus outstanding credit.</summary>
     public int ShareBytes { get; set; } = shareBytes;
@@ -15,14 +15,14 @@ internal sealed class StreamCredit(int shareBytes)
     /// <param name="limit">The node's credit limit, at least 1.</param>
     public int Open(int limit)
     {
-        _atNode = Math.Clamp(ShareBytes - Held, 0, limit);
-        return (int)_atNode;
+        _outstanding = Math.Clamp(ShareBytes - Held, 0, limit);
+        return (int)_outstanding;
     }
 
     public void Received(int bytes)
     {
         Check.That(bytes >= 0);
-        _atNode -= bytes;
+        _outstanding -= bytes;
         Held += bytes;
     }
 
@@ -37,13 +37,13 @@ internal sealed class StreamCredit(int shareBytes)
     public int TakeGrant(int limit)
     {
         var target = Math.Min(ShareBytes - Held, limit);
-        var due = target - _atNode;
+        var due = target - _outstanding;
         if (due < Math.Min(ShareBytes, limit) / 4 || due <= 0)
         {
             return 0;
         }
 
-        _atNode += due;
+        _outstanding += due;
         return (int)Math.Min(due, int.MaxValue);
     }
 }

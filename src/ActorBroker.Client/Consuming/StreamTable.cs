@@ -11,7 +11,7 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>The engine's fetch streams: opens one for each partition at its leader, buffers the batches, and grants credit.</summary>
 /// <remarks>Runs inside the engine actor. Stream IDs are never reused, even across sessions, so late messages for a closed stream are ignored.</remarks>
 internal sealed class StreamTable(
-    ClusterAccess cluster, IsolationLevel isolation, TurnQueue turns, IActorContext context, ITimerScheduler timers, CancellationToken ended)
+    ClusterAccess cluster, IsolationLevel isolation, ReadyPartitionQueue readyQueue, IActorContext context, ITimerScheduler timers, CancellationToken ended)
 {
     private readonly Dictionary<int, AssignedPartition> _streams = [];
     private readonly Dictionary<NodeId, Link> _links = [];
@@ -19,9 +19,9 @@ internal sealed class StreamTable(
     private readonly IActorRef _self = context.Self;
     private int _lastStream;
     private int _lastLink;
-    private bool _isRenewalDue;
-    private bool _isRenewing;
-    private TimeSpan _renewalPause;
+    private bool _isRefreshDue;
+    private bool _isRefreshing;
+    private TimeSpan _refreshPause;
 
     /// <summary>Opens the partition's stream at its next offset, first refreshing metadata or opening a session if necessary.</summary>
     public void Open(AssignedPartition partition)
@@ -35,7 +35,7 @@ internal sealed class StreamTable(
         var leader = view.LeaderOf(partition.Partition);
         if (leader == NodeId.None || cluster.AddressOf(leader) is not { } address)    // the second: it is gone, and others lead now
         {
-            RenewSoon();
+            RefreshSoon();
         }
         else if (LinkTo(leader, address) is { IsOpen: true } link)
         {
@@ -81,7 +81,7 @@ internal sealed class StreamTable(
 
         partition.NextFetch = next;
         partition.Chunks.AddLast(new Chunk(partition, read.Batches, next) { Aborted = read.Aborted });
-        turns.Offer(partition);
+        readyQueue.Offer(partition);
         if (next >= partition.End)
         {
             StopFetching(partition);
@@ -115,8 +115,8 @@ internal sealed class StreamTable(
 
         if (SessionErrors.NeedsNewView(ended.Error))
         {
-            cluster.Doubt(partition.Node);
-            Renew(partition.Partition.Topic);
+            cluster.Deprioritize(partition.Node);
+            Refresh(partition.Partition.Topic);
         }
         else
         {
@@ -161,7 +161,7 @@ internal sealed class StreamTable(
         // If the only node has disconnected, a metadata request would just wait for it. Refresh when it responds again.
         if (closed.Error != SessionError.None || cluster.View.Nodes.Count > 1)
         {
-            Renew(TopicsOf(all));
+            Refresh(TopicsOf(all));
         }
     }
 
@@ -176,29 +176,29 @@ internal sealed class StreamTable(
         OpenAll(all);
     }
 
-    public void OnViewRenewed(ViewRenewed renewed, IEnumerable<AssignedPartition> all)
+    public void OnMetadataRefreshed(MetadataRefreshed refreshed, IEnumerable<AssignedPartition> all)
     {
-        _isRenewing = false;
-        if (renewed.Error is not null)
+        _isRefreshing = false;
+        if (refreshed.Error is not null)
         {
-            if (renewed.Error is BrokerUnavailableException { WasNeverAvailable: true })
+            if (refreshed.Error is BrokerUnavailableException { WasNeverAvailable: true })
             {
-                _self.Tell(renewed.Error);
+                _self.Tell(refreshed.Error);
             }
 
-            _renewalPause = cluster.Settings.MetadataBackoff.After(_renewalPause);
-            timers.StartSingleTimer(new RenewTick(), new RenewTick(), _renewalPause);
+            _refreshPause = cluster.Settings.MetadataBackoff.After(_refreshPause);
+            timers.StartSingleTimer(new RefreshTick(), new RefreshTick(), _refreshPause);
             return;
         }
 
-        _renewalPause = TimeSpan.Zero;
+        _refreshPause = TimeSpan.Zero;
         OpenAll(all);
     }
 
-    public void OnRenewTick(IEnumerable<AssignedPartition> all)
+    public void OnRefreshTick(IEnumerable<AssignedPartition> all)
     {
-        _isRenewalDue = false;
-        Renew(TopicsOf(all));
+        _isRefreshDue = false;
+        Refresh(TopicsOf(all));
     }
 
     public void OpenAll(IEnumerable<AssignedPartition> all)
@@ -229,9 +229,9 @@ internal sealed class StreamTable(
         if (link.Actor.IsNobody() && link.MayOpen)
         {
             (link.MayOpen, link.Address) = (false, address);
-            var (way, timeout) = (cluster.WayTo(address), cluster.Settings.ConnectTimeout);
+            var (route, timeout) = (cluster.RouteTo(address), cluster.Settings.ConnectTimeout);
             var name = string.Create(CultureInfo.InvariantCulture, $"node-{node}-{++_lastLink}");
-            link.Actor = context.ActorOf(Props.Create(() => new ConsumerLinkActor(node, way, timeout)), name);
+            link.Actor = context.ActorOf(Props.Create(() => new ConsumerLinkActor(node, route, timeout)), name);
         }
         else if (link.IsOpen && link.Address != address)
         {
@@ -252,24 +252,24 @@ internal sealed class StreamTable(
     }
 
     /// <summary>Schedules a refresh after the current message, so that one request covers the topics of all waiting partitions.</summary>
-    private void RenewSoon()
+    private void RefreshSoon()
     {
-        if (!_isRenewalDue)
+        if (!_isRefreshDue)
         {
-            _isRenewalDue = true;
-            _self.Tell(new RenewTick(), ActorRefs.NoSender);
+            _isRefreshDue = true;
+            _self.Tell(new RefreshTick(), ActorRefs.NoSender);
         }
     }
 
     /// <summary>Refreshes metadata, one request at a time. <see cref="ClusterAccess"/> throttles the requests.</summary>
     /// <param name="topics">The topics whose leaders are needed. If empty, only the nodes are refreshed.</param>
-    private void Renew(params IReadOnlyCollection<string> topics)
+    private void Refresh(params IReadOnlyCollection<string> topics)
     {
-        if (!_isRenewing && !ended.IsCancellationRequested)
+        if (!_isRefreshing && !ended.IsCancellationRequested)
         {
-            _isRenewing = true;
+            _isRefreshing = true;
             cluster.RefreshAsync(topics, createMissing: false, cluster.View.Number, ended)
-                .PipeTo(_self, _self, _ => new ViewRenewed(null), error => new ViewRenewed(error));
+                .PipeTo(_self, _self, _ => new MetadataRefreshed(null), error => new MetadataRefreshed(error));
         }
     }
 
@@ -298,7 +298,7 @@ internal sealed record ReopenTick(AssignedPartition Partition);
 internal sealed record RelinkTick(NodeId Node);
 
 /// <summary>Timer: refresh metadata.</summary>
-internal sealed record RenewTick;
+internal sealed record RefreshTick;
 
 /// <summary>A metadata refresh has completed or failed.</summary>
-internal sealed record ViewRenewed(Exception? Error);
+internal sealed record MetadataRefreshed(Exception? Error);

@@ -60,7 +60,7 @@ public sealed record DeadLetter(string Topic, DeadLetterId Id, long TimestampMs,
         ArgumentNullException.ThrowIfNull(record);
         var headers = record.Headers;
         var id = new DeadLetterId(record.Partition, record.Offset);
-        return new DeadLetter(record.Topic, id, record.TimestampMs, record.Key, record.Value, [.. headers.Where(header => !IsOfLetter(header))])
+        return new DeadLetter(record.Topic, id, record.TimestampMs, record.Key, record.Value, [.. headers.Where(header => !IsDeadLetterHeader(header))])
         {
             IsReference = headers.Text(DeadLetterHeaders.Reference) is not null,
             Reason = headers.Text(DeadLetterHeaders.Reason),
@@ -72,6 +72,6 @@ public sealed record DeadLetter(string Topic, DeadLetterId Id, long TimestampMs,
         };
     }
 
-    private static bool IsOfLetter(RecordHeader header) => header.Key.StartsWith(DeadLetterHeaders.Prefix, StringComparison.Ordinal)
-        || header.Key.StartsWith(OwnNames.Prefix + "dlq.errors.", StringComparison.Ordinal);
+    private static bool IsDeadLetterHeader(RecordHeader header) => header.Key.StartsWith(DeadLetterHeaders.Prefix, StringComparison.Ordinal)
+        || header.Key.StartsWith(InternalNames.Prefix + "dlq.errors.", StringComparison.Ordinal);
 }

@@ -18,7 +18,7 @@ public static class DeadLetterAdmin
     private const int ReasonLengthMax = 200;
 
     /// <summary>Whether the name is that of a dead-letter topic.</summary>
-    public static bool IsDeadLetterTopic(string topic) => ReplayTopicOf(topic) is not null || topic.EndsWith(OwnNames.DeadLettersSuffix, StringComparison.Ordinal);
+    public static bool IsDeadLetterTopic(string topic) => ReplayTopicOf(topic) is not null || topic.EndsWith(InternalNames.DeadLettersSuffix, StringComparison.Ordinal);
 
     /// <summary>The default replay target: the group's retry topic, which other groups do not read.</summary>
     /// <returns>Null if the topic is not a group's dead-letter topic.</returns>
@@ -156,7 +156,7 @@ public static class DeadLetterAdmin
         foreach (var partition in partitions)
         {
             var (from, end) = RangeOf(filter, partition.Partition, ends[partition].Offset);
-            await foreach (var records in admin.ReadStretchesAsync(new PartitionBatches(admin, partition), from, end, ct).ConfigureAwait(false))
+            await foreach (var records in admin.ReadRangesAsync(new PartitionBatches(admin, partition), from, end, ct).ConfigureAwait(false))
             {
                 marks ??= await ReplayMarks.ReadAsync(admin, topic, ct).ConfigureAwait(false);
                 yield return [.. records.Select(DeadLetter.Of).Select(letter => letter with { IsReplayed = marks.Has(letter.Id) })

@@ -58,7 +58,7 @@ internal sealed class DeadLetterReplay(BrokerAdmin admin, TopicDescription lette
     private void Add(DeadLetter letter, long nowMs)
     {
         var partition = new TopicPartition(target.Name, PartitionOf(letter));
-        var own = letter.Headers.Where(TextHeaders.IsOwn);
+        var own = letter.Headers.Where(TextHeaders.IsApplicationHeader);
         if (RetryTopics.GroupOf(target.Name) is null)
         {
             appender.Add(partition, letter.TimestampMs < 0 ? nowMs : letter.TimestampMs, letter.Key, letter.Value, [.. own]);

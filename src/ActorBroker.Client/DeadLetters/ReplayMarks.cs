@@ -16,7 +16,7 @@ internal sealed class ReplayMarks
     public IReadOnlyList<(DeadLetterId First, DeadLetterId Last)> Runs => _runs;
 
     /// <summary>Marks are tiny and must outlive their dead letters, so their retention is unlimited.</summary>
-    public static NewTopic TopicFor(string letters) => new(letters + OwnNames.ReplayedSuffix, Partitions: 1, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" });
+    public static NewTopic TopicFor(string letters) => new(letters + InternalNames.ReplayedSuffix, Partitions: 1, Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" });
 
     /// <summary>Reads the marks. Empty if nothing was ever replayed, or the caller may not read them.</summary>
     public static async Task<ReplayMarks> ReadAsync(BrokerAdmin admin, TopicDescription letters, CancellationToken ct)
@@ -26,7 +26,7 @@ internal sealed class ReplayMarks
         {
             var (batches, key) = (new PartitionBatches(admin, new TopicPartition(TopicFor(letters.Name).Name, 0)), KeyOf(letters));
             var end = (await admin.OffsetsAsync([batches.Partition], OffsetSpec.ConfirmedLatest, ct: ct).ConfigureAwait(false))[batches.Partition].Offset;
-            await foreach (var marks in admin.ReadStretchesAsync(batches, Offset.Zero, end, ct).ConfigureAwait(false))
+            await foreach (var marks in admin.ReadRangesAsync(batches, Offset.Zero, end, ct).ConfigureAwait(false))
             {
                 foreach (var mark in marks.Where(mark => mark.Key.AsSpan().SequenceEqual(key)))
                 {

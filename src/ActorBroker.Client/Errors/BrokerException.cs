@@ -22,5 +22,5 @@ public class BrokerException(SessionError error, bool isRetriable, string messag
     public string Reason { get; internal set; } = "";
 
     /// <summary>Whether the connection could not be opened, so that the request was never sent.</summary>
-    internal bool IsUnheard { get; init; }
+    internal bool WasNotSent { get; init; }
 }

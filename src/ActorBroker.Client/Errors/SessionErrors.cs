@@ -30,7 +30,7 @@ public static class SessionErrors
         SessionError.OffsetOutOfRange => new OffsetOutOfRangeException(message),
         SessionError.TimedOut => new BrokerTimeoutException(message),
         SessionError.ProducerFenced => new ProducerFencedException(message),
-        _ when IsOfGroups(error) => new GroupException(error, message),
+        _ when IsGroupError(error) => new GroupException(error, message),
         _ => new BrokerException(error, message),
     };
 
@@ -38,5 +38,5 @@ public static class SessionErrors
     internal static string ForConsumer(SessionError error) =>
         error == SessionError.GroupNotFound ? $"{error}. If the name belongs to a share group, use another group id" : $"{error}";
 
-    private static bool IsOfGroups(SessionError error) => error is >= SessionError.CoordinatorLoading and <= SessionError.UnreleasedInstance;
+    private static bool IsGroupError(SessionError error) => error is >= SessionError.CoordinatorLoading and <= SessionError.UnreleasedInstance;
 }

@@ -26,7 +26,7 @@ internal sealed record ProgressNote(Offset Position, Offset End, ImmutableArray<
     private const int BytesMax = 3_000;
     private const int KeyBytesMax = 32;
 
-    public static bool IsOne(string metadata) => metadata.StartsWith(Prefix, StringComparison.Ordinal);
+    public static bool IsNote(string metadata) => metadata.StartsWith(Prefix, StringComparison.Ordinal);
 
     public static ProgressNote Of(Offset end, IEnumerable<OpenKey> keys)
     {
@@ -38,7 +38,7 @@ internal sealed record ProgressNote(Offset Position, Offset End, ImmutableArray<
     public static ProgressNote Read(Offset position, string metadata)
     {
         var nothing = new ProgressNote(position, position, []);
-        if (!IsOne(metadata)) return nothing;
+        if (!IsNote(metadata)) return nothing;
         try
         {
             using var reader = new BinaryReader(new MemoryStream(Convert.FromBase64String(metadata[Prefix.Length..])));

@@ -11,8 +11,8 @@ internal sealed class CopyLane(AdminOptions source, AdminOptions target, CopyRou
     private const int FetchWaitMs = 250;
     private const int OpeningWaitMs = 20;
 
-    private readonly BrokerQuestions _source = new(source with { ContactPoints = [route.SourceLeader!] });
-    private readonly BrokerQuestions _target = new(target with { ContactPoints = [route.TargetLeader!] });
+    private readonly AdminRequestClient _source = new(source with { ContactPoints = [route.SourceLeader!] });
+    private readonly AdminRequestClient _target = new(target with { ContactPoints = [route.TargetLeader!] });
     private readonly CancellationTokenSource _end = new();
 
     /// <summary>One receives a fetch response while the batches in the other are being written.</summary>
@@ -128,7 +128,7 @@ internal sealed class CopyLane(AdminOptions source, AdminOptions target, CopyRou
     /// <remarks>The partitions' next fetch offsets are set before the first await.</remarks>
     private async Task WriteAsync(LinkedPartition[] partitions, FetchResponse response, CancellationToken ct)
     {
-        Refusal.ThrowIf(response.ErrorCode, "Could not fetch from the source");
+        KafkaErrors.ThrowIf(response.ErrorCode, "Could not fetch from the source");
         var fetched = response.Responses.ByPartition(topic => topic.Topic, topic => topic.Partitions, each => each.PartitionIndex);
         var copies = partitions.Where(partition => !partition.HasFailed && fetched.ContainsKey(partition.Name))
             .Select(partition => (Partition: partition, Data: partition.OnFetched(fetched[partition.Name])))
@@ -154,13 +154,13 @@ internal sealed class CopyLane(AdminOptions source, AdminOptions target, CopyRou
 
     private void FailAll(BrokerException cause) => Array.ForEach(_partitions, partition => partition.Fail(cause));
 
-    private static async Task<T> AskAsync<T>(BrokerQuestions broker, IRequest request, CancellationToken ct, Func<int, byte[]>? into = null)
+    private static async Task<T> AskAsync<T>(AdminRequestClient broker, IRequest request, CancellationToken ct, Func<int, byte[]>? into = null)
         where T : IResponse
     {
         using var timeout = new CancellationTokenSource(broker.Options.RequestTimeout, broker.Options.Clock);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, ct);
         var connection = await broker.ToAnyAsync(end.Token);
         connection.ResponseBuffer = into;
-        return await broker.AskAsync<T>(connection, request, end.Token, mayTakeLong: true);
+        return await broker.RequestAsync<T>(connection, request, end.Token, mayTakeLong: true);
     }
 }

@@ -29,15 +29,15 @@ internal sealed class CopyTarget(BrokerAdmin admin, TopicPartition partition, st
         var request = new ProduceRequest
         {
             Acks = -1,
-            TimeoutMs = admin.BrokersTimeoutMs(null),
+            TimeoutMs = admin.ServerTimeoutMs(null),
             TopicData = [new() { Name = partition.Topic, PartitionData = [RequestFor(slice, logStart)] }],
         };
         return _leader.AskLeaderAsync(failure, async (leader, end) =>
         {
-            var response = await admin.Brokers.AskAsync<ProduceResponse>(leader, request, end, mayTakeLong: !slice.Batches.IsEmpty);
-            var answer = response.Responses[0].PartitionResponses[0];
-            PartitionBatches.ThrowIf(answer.ErrorCode, failure, answer.ErrorMessage);
-            return answer.BaseOffset;
+            var response = await admin.Brokers.RequestAsync<ProduceResponse>(leader, request, end, mayTakeLong: !slice.Batches.IsEmpty);
+            var reply = response.Responses[0].PartitionResponses[0];
+            PartitionBatches.ThrowIf(reply.ErrorCode, failure, reply.ErrorMessage);
+            return reply.BaseOffset;
         }, null, ct);
     }
 

@@ -42,7 +42,7 @@ internal sealed class GroupSync(BrokerAdmin source, BrokerAdmin target, LinkOpti
             var groups = !options.Groups.Any(LinkOptions.IsPattern) ? options.Groups.Distinct()
                 : (await source.ListGroupsAsync(ct: ct)).Where(group => group.ProtocolType != "share").Select(group => group.GroupId)
                     .Where(group => LinkOptions.Matches(options.Groups, group));
-            return [.. groups.Where(group => !OwnNames.HasPrefix(group))];
+            return [.. groups.Where(group => !InternalNames.HasPrefix(group))];
         }
         catch (BrokerException missing) when (missing.Error == SessionError.UnsupportedVersion)
         {

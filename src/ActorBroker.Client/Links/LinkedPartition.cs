@@ -94,7 +94,7 @@ internal sealed class LinkedPartition(
     {
         try
         {
-            Refusal.ThrowIf(fetched.ErrorCode, "Could not fetch from the source", PartitionBatches.RemedyFor(fetched));
+            KafkaErrors.ThrowIf(fetched.ErrorCode, "Could not fetch from the source", PartitionBatches.RemedyFor(fetched));
             Volatile.Write(ref _sourceEnd, fetched.HighWatermark);
             var slice = CopySlice.Of(fetched.Records.GetValueOrDefault(), _next, fetched.HighWatermark <= _sourceStart ? _sourceStart : 0);
             var start = Math.Min(fetched.LogStartOffset, _next);
@@ -120,7 +120,7 @@ internal sealed class LinkedPartition(
         var error = written.ErrorCode.ToSessionError();
         if (error != SessionError.None)
         {
-            Fail(new BrokerException(error, $"Could not write the copy: {Refusal.Explain(written.ErrorCode, written.ErrorMessage)}"));
+            Fail(new BrokerException(error, $"Could not write the copy: {KafkaErrors.Explain(written.ErrorCode, written.ErrorMessage)}"));
         }
         else if (written.BaseOffset != _next)
         {

@@ -11,7 +11,7 @@ internal static class TopicPreview
         this BrokerAdmin admin, NewTopic topic, CancellationToken ct)
     {
         var configs = topic.Configs?.Select(each => new CreateTopicsRequest.CreatableTopicConfig { Name = each.Key, Value = each.Value });
-        var request = new CreateTopicsRequest { TimeoutMs = admin.BrokersTimeoutMs(null), ValidateOnly = true };
+        var request = new CreateTopicsRequest { TimeoutMs = admin.ServerTimeoutMs(null), ValidateOnly = true };
         request.Topics.Add(new()
         {
             Name = topic.Name,
@@ -21,7 +21,7 @@ internal static class TopicPreview
         });
         var failure = $"Topic '{topic.Name}' was not created";
         var response = await admin.AskControllerAsync<CreateTopicsResponse>(
-            failure, request, answer => (answer.Topics[0].ErrorCode, answer.Topics[0].ErrorMessage), null, ct);
+            failure, request, reply => (reply.Topics[0].ErrorCode, reply.Topics[0].ErrorMessage), null, ct);
         return (response.Topics[0].Configs ?? [])
             .ToDictionary(each => each.Name, each => new ConfigEntry(each.Name, each.Value, (ConfigSource)each.ConfigSource));
     }

@@ -5,9 +5,9 @@ namespace ActorBroker.Client.Processing;
 
 /// <summary>Runs one attempt at a record, including any forwarding to the retry topic.</summary>
 /// <param name="failures">The failed attempts since the record was read.</param>
-/// <param name="handBack">Null without retries.</param>
+/// <param name="forwarder">Null without retries.</param>
 /// <returns>The delay before retrying it in place, or null if it is finished. An exception leaves it unfinished and stops processing.</returns>
-internal delegate Task<TimeSpan?> Attempt(RawRecord record, int failures, HandBack? handBack, CancellationToken ct);
+internal delegate Task<TimeSpan?> Attempt(RawRecord record, int failures, RetryForwarder? forwarder, CancellationToken ct);
 
 /// <summary>Deserializes records and calls the application's handler. Runs concurrently on the thread pool.</summary>
 internal sealed class Attempts<TKey, TValue>(ProcessingOptions<TKey, TValue> options, Func<ConsumeResult<TKey, TValue>, CancellationToken, Task> handler)
@@ -16,10 +16,10 @@ internal sealed class Attempts<TKey, TValue>(ProcessingOptions<TKey, TValue> opt
     private readonly IDeserializer<TValue> _values = options.Consumer.ValueDeserializer ?? Deserializers.Default<TValue>();
 
     /// <inheritdoc cref="Attempt"/>
-    public async Task<TimeSpan?> RunAsync(RawRecord record, int failures, HandBack? handBack, CancellationToken ct)
+    public async Task<TimeSpan?> RunAsync(RawRecord record, int failures, RetryForwarder? forwarder, CancellationToken ct)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var receipt = handBack is null ? null : Receipt.Of(record, handBack.Topic, failures);
+        var receipt = forwarder is null ? null : Receipt.Of(record, forwarder.Topic, failures);
         try
         {
             if (Read(record, receipt) is { } read) await handler(read, ct).ConfigureAwait(false);
@@ -29,14 +29,14 @@ internal sealed class Attempts<TKey, TValue>(ProcessingOptions<TKey, TValue> opt
             receipt.Fail(RecordFailure.Of(thrown));
         }
 
-        if (handBack?.Retries is not { } retries || receipt?.Close() is not { } failure) return null;
+        if (forwarder?.Retries is not { } retries || receipt?.Close() is not { } failure) return null;
         if (options.KeepsKeyOrder && !failure.IsFinal && receipt.Retries < retries.Settings.Attempts)
         {
             var delay = failure.Delay ?? retries.Settings.DelayOf(receipt.Retries + 1, retries.DelayMax);
             return delay < retries.DelayMax ? delay : retries.DelayMax;
         }
 
-        await handBack.StoreAsync(receipt, options.KeepsKeyOrder ? failure with { IsFinal = true } : failure, ct).ConfigureAwait(false);
+        await forwarder.StoreAsync(receipt, options.KeepsKeyOrder ? failure with { IsFinal = true } : failure, ct).ConfigureAwait(false);
         return null;
     }
 

@@ -17,16 +17,16 @@ internal sealed class KeyLane(PartitionLanes partition, ulong key)
 
     public long HeldBytes { get; set; }
 
-    /// <summary>The key's records from here to <see cref="LeftEnd"/> are unfinished and not buffered, so they must be re-read from the log.</summary>
-    public Offset LeftFrom { get; set; }
+    /// <summary>The key's records from here to <see cref="UnbufferedEnd"/> are unfinished and not buffered, so they must be re-read from the log.</summary>
+    public Offset UnbufferedFrom { get; set; }
 
-    /// <inheritdoc cref="LeftFrom"/>
-    public Offset LeftEnd { get; set; }
+    /// <inheritdoc cref="UnbufferedFrom"/>
+    public Offset UnbufferedEnd { get; set; }
 
-    public bool HasLeft => LeftFrom < LeftEnd;
+    public bool HasUnbuffered => UnbufferedFrom < UnbufferedEnd;
 
     /// <summary>The offset of the key's first unfinished record.</summary>
-    public Offset First => Held.TryPeek(out var first) ? first.Record.Offset : LeftFrom;
+    public Offset First => Held.TryPeek(out var first) ? first.Record.Offset : UnbufferedFrom;
 
     /// <summary>The failed attempts at the record at <see cref="FailedAt"/>.</summary>
     public int Failures { get; set; }

@@ -46,7 +46,7 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         foreach (var key in note.Keys)
         {
             var lane = NewLane(opened, key.Key);
-            (lane.LeftFrom, lane.LeftEnd, lane.FailedAt, lane.Failures) = (key.First, note.End, key.First, key.Failures);
+            (lane.UnbufferedFrom, lane.UnbufferedEnd, lane.FailedAt, lane.Failures) = (key.First, note.End, key.First, key.Failures);
             WaitUntil(lane, Math.Min(key.DueMs, dueMsMax));
         }
 
@@ -61,7 +61,7 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         foreach (var lane in partition.Lanes.Values) Release(lane);
         _lanes -= partition.Lanes.Count;
         partition.Lanes.Clear();
-        partition.Hungry.Clear();
+        partition.NeedRefill.Clear();
         var others = _waiting.UnorderedItems.Where(each => each.Element.Partition != partition).ToArray();
         _waiting.Clear();
         _waiting.EnqueueRange(others);
@@ -74,39 +74,39 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         partition.ReadEnd = record.Offset + 1;
         var key = KeyLane.KeyOf(record);
         var lane = partition.Lanes.GetValueOrDefault(key) ?? NewLane(partition, key);
-        if (!lane.HasLeft && MayHoldMore(lane))
+        if (!lane.HasUnbuffered && MayHoldMore(lane))
         {
             Hold(lane, record);
             return;
         }
 
-        lane.LeftFrom = lane.HasLeft ? lane.LeftFrom : record.Offset;
-        lane.LeftEnd = record.Offset + 1;
+        lane.UnbufferedFrom = lane.HasUnbuffered ? lane.UnbufferedFrom : record.Offset;
+        lane.UnbufferedEnd = record.Offset + 1;
     }
 
     /// <summary>Refills keys from a range that was re-read from the log.</summary>
     /// <param name="records">All records from <paramref name="from"/> up to, but excluding, <paramref name="end"/>.</param>
     public void Refill(PartitionLanes partition, Offset from, Offset end, IEnumerable<RawRecord> records)
     {
-        var takers = partition.Lanes.Values.Where(lane => lane is { HasLeft: true, DueMs: null } && lane.LeftFrom >= from && lane.LeftFrom < end)
+        var takers = partition.Lanes.Values.Where(lane => lane is { HasUnbuffered: true, DueMs: null } && lane.UnbufferedFrom >= from && lane.UnbufferedFrom < end)
             .ToDictionary(lane => lane.Key);
         foreach (var record in records)
         {
-            if (!takers.TryGetValue(KeyLane.KeyOf(record), out var lane) || record.Offset < lane.LeftFrom || record.Offset >= lane.LeftEnd) continue;
+            if (!takers.TryGetValue(KeyLane.KeyOf(record), out var lane) || record.Offset < lane.UnbufferedFrom || record.Offset >= lane.UnbufferedEnd) continue;
             if (MayHoldMore(lane))
             {
                 Hold(lane, record);
             }
             else
             {
-                lane.LeftFrom = record.Offset;
+                lane.UnbufferedFrom = record.Offset;
                 takers.Remove(lane.Key);
             }
         }
 
         foreach (var lane in takers.Values)
         {
-            lane.LeftFrom = Offset.Min(end, lane.LeftEnd);
+            lane.UnbufferedFrom = Offset.Min(end, lane.UnbufferedEnd);
             if (lane.Held.Count == 0) OnEmpty(lane);
         }
     }
@@ -143,8 +143,8 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
     public void Failed(KeyLane lane, long dueMs)
     {
         if (!End(lane)) return;
-        lane.LeftEnd = lane.HasLeft ? lane.LeftEnd : lane.Held.Last().Record.Offset + 1;
-        lane.LeftFrom = lane.FailedAt = lane.First;
+        lane.UnbufferedEnd = lane.HasUnbuffered ? lane.UnbufferedEnd : lane.Held.Last().Record.Offset + 1;
+        lane.UnbufferedFrom = lane.FailedAt = lane.First;
         lane.Failures++;
         Release(lane);
         WaitUntil(lane, dueMs);
@@ -154,13 +154,13 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
     public void Interrupted(KeyLane lane) => End(lane);
 
     /// <summary>Resumes the keys whose backoff has ended.</summary>
-    public void Wake(long nowMs)
+    public void ResumeDue(long nowMs)
     {
         while (NextDueMs <= nowMs)
         {
             var lane = _waiting.Dequeue();
             lane.DueMs = null;
-            lane.Partition.Hungry.Add(lane);
+            lane.Partition.NeedRefill.Add(lane);
         }
     }
 
@@ -194,7 +194,7 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
         Held++;
         if (lane.Held.Count == 1)
         {
-            lane.Partition.Hungry.Remove(lane);
+            lane.Partition.NeedRefill.Remove(lane);
             _ready.Enqueue(lane, _turns);
         }
     }
@@ -216,13 +216,13 @@ internal sealed class KeyLanes(int concurrency, int countMax, long bytesMax)
 
     private void OnEmpty(KeyLane lane)
     {
-        if (lane.HasLeft)
+        if (lane.HasUnbuffered)
         {
-            lane.Partition.Hungry.Add(lane);
+            lane.Partition.NeedRefill.Add(lane);
             return;
         }
 
-        lane.Partition.Hungry.Remove(lane);
+        lane.Partition.NeedRefill.Remove(lane);
         lane.Partition.Lanes.Remove(lane.Key);
         _lanes--;
     }

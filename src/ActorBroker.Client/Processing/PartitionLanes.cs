@@ -16,7 +16,7 @@ internal sealed class PartitionLanes(TopicPartition partition, Offset readEnd)
     public Dictionary<ulong, KeyLane> Lanes { get; } = [];
 
     /// <summary>The lanes that wait for their next record to be re-read from the log.</summary>
-    public HashSet<KeyLane> Hungry { get; } = [];
+    public HashSet<KeyLane> NeedRefill { get; } = [];
 
     /// <summary>Records that are being processed.</summary>
     public int Running { get; set; }

@@ -10,11 +10,11 @@ namespace ActorBroker.Client.Processing;
 /// <summary>Implements <see cref="BrokerClient.ProcessAsync"/> on top of <see cref="KeyLanes"/>: takes records from a consumer, starts attempts, re-reads unbuffered records, commits, and handles revocations.</summary>
 internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
 {
-    private static readonly TimeSpan TroublePause = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(200);
     private readonly BrokerClient _client;
     private readonly ProcessingJob _job;
     private readonly KeyLanes _lanes;
-    private readonly Dictionary<PartitionLanes, Tenure> _tenures = [];
+    private readonly Dictionary<PartitionLanes, OwnedPartition> _owned = [];
     private readonly ILoggingAdapter _logging = Context.GetLogger();
 
     /// <summary>The wall-clock time at the monotonic clock's zero, so that later clock changes do not move retries.</summary>
@@ -23,7 +23,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
     private ConsumerEnumerator<byte[]?, byte[]?> _records = null!;
     private Revoke? _revoke;
     private Exception? _end;
-    private long? _wakeAtMs;
+    private long? _backoffTickAtMs;
     private bool _isPulling;
     private bool _isCommitting;
 
@@ -40,7 +40,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         On<Attempted>(OnAttempted);
         On<ReadAgain>(OnReadAgain);
         On<ReadTick>(tick => tick.Of.IsReading = false);
-        On<WakeTick>(_ => _wakeAtMs = null);
+        On<BackoffTick>(_ => _backoffTickAtMs = null);
         On<CommitTick>(_ => Commit());
         On<Committed>(OnCommitted);
         On<Revoke>(OnRevoke);
@@ -54,7 +54,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
     private long NowMs => _clockBaseMs + (long)Context.System.Scheduler.MonotonicClock.TotalMilliseconds;
 
     /// <summary>How long a rebalance or shutdown waits for records in progress. The other half of the timeout is for the commit.</summary>
-    private TimeSpan Patience => _job.Settings.RebalanceTimeout / 2;
+    private TimeSpan RevokeTimeout => _job.Settings.RebalanceTimeout / 2;
 
     protected override void PreStart()
     {
@@ -122,18 +122,18 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
     {
         if (_revoke is { } revoke && LanesOf(revoke).All(partition => partition.Running == 0)) EndRevoke();
         if (_end is not null) return;
-        _lanes.Wake(NowMs);
+        _lanes.ResumeDue(NowMs);
         do
         {
             while (_lanes.Begin() is { } lane) Begin(lane);
         }
         while (Pull());
 
-        ReadWhatWasLeft();
-        if (_lanes.NextDueMs is { } dueMs && (_wakeAtMs is null || dueMs < _wakeAtMs))
+        RefillLanes();
+        if (_lanes.NextDueMs is { } dueMs && (_backoffTickAtMs is null || dueMs < _backoffTickAtMs))
         {
-            _wakeAtMs = dueMs;
-            Timers.StartSingleTimer(new WakeTick(), new WakeTick(), TimeSpan.FromMilliseconds(Math.Clamp(dueMs - NowMs, 1, TimeSpan.MillisecondsPerHour)));
+            _backoffTickAtMs = dueMs;
+            Timers.StartSingleTimer(new BackoffTick(), new BackoffTick(), TimeSpan.FromMilliseconds(Math.Clamp(dueMs - NowMs, 1, TimeSpan.MillisecondsPerHour)));
         }
     }
 
@@ -165,14 +165,14 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         return false;
     }
 
-    private Pulled Outcome(bool isThere) =>
-        isThere ? new Pulled(_records.Current, _records.CurrentOf, null) : new Pulled(null, null, new ClientClosedException("The consumer is disposed."));
+    private Pulled Outcome(bool hasRecord) =>
+        hasRecord ? new Pulled(_records.Current, _records.CurrentOf, null) : new Pulled(null, null, new ClientClosedException("The consumer is disposed."));
 
     private void OnPulled(Pulled pulled)
     {
         if (pulled.Error is { } error)
         {
-            if (MayPass(error)) Timers.StartSingleTimer(new PullTick(), new PullTick(), TroublePause);
+            if (TryRecover(error)) Timers.StartSingleTimer(new PullTick(), new PullTick(), RetryBackoff);
             return;
         }
 
@@ -193,41 +193,41 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
 
     private PartitionLanes Open(TopicPartition partition, ProgressNote note)
     {
-        var delayMaxMs = (long)(_consumer.HandBack?.Retries?.DelayMax.TotalMilliseconds ?? 0);
+        var delayMaxMs = (long)(_consumer.Forwarder?.Retries?.DelayMax.TotalMilliseconds ?? 0);
         var opened = _lanes.Open(partition, note, NowMs + delayMaxMs);
-        _tenures[opened] = new Tenure(new PartitionBatches(_client.Admin, partition) { IsolationLevel = _job.Settings.IsolationLevel });
+        _owned[opened] = new OwnedPartition(new PartitionBatches(_client.Admin, partition) { IsolationLevel = _job.Settings.IsolationLevel });
         return opened;
     }
 
-    private void ReadWhatWasLeft()
+    private void RefillLanes()
     {
-        foreach (var (partition, tenure) in _tenures)
+        foreach (var (partition, owned) in _owned)
         {
-            if (!_lanes.HasRoom || partition.IsHalted || partition.Hungry.Count == 0 || tenure.IsReading) continue;
-            tenure.IsReading = true;
-            var from = partition.Hungry.Min(lane => lane.LeftFrom);
-            _client.Admin.ReadRecordsAsync(tenure.Batches, from, tenure.Ended.Token).PipeTo(
+            if (!_lanes.HasRoom || partition.IsHalted || partition.NeedRefill.Count == 0 || owned.IsReading) continue;
+            owned.IsReading = true;
+            var from = partition.NeedRefill.Min(lane => lane.UnbufferedFrom);
+            _client.Admin.ReadRecordsAsync(owned.Batches, from, owned.Ended.Token).PipeTo(
                 Self, Self, read => new ReadAgain(partition, from, read.End, read.Records, null), error => new ReadAgain(partition, from, from, [], error));
         }
     }
 
     private void OnReadAgain(ReadAgain read)
     {
-        if (_end is not null || !_tenures.TryGetValue(read.Of, out var tenure)) return;
+        if (_end is not null || !_owned.TryGetValue(read.Of, out var owned)) return;
         if (read.End > read.From)
         {
-            tenure.IsReading = false;
+            owned.IsReading = false;
             _lanes.Refill(read.Of, read.From, read.End, read.Records);
         }
-        else if (read.Error is null or OffsetOutOfRangeException || MayPass(read.Error))
+        else if (read.Error is null or OffsetOutOfRangeException || TryRecover(read.Error))
         {
             // A new leader's high watermark may still lag. If the partition was reset, the consumer detects that.
-            Timers.StartSingleTimer(new ReadTick(tenure), new ReadTick(tenure), TroublePause);
+            Timers.StartSingleTimer(new ReadTick(owned), new ReadTick(owned), RetryBackoff);
         }
     }
 
     /// <returns>False if the error is fatal, and processing has ended.</returns>
-    private bool MayPass(Exception error)
+    private bool TryRecover(Exception error)
     {
         if (error is not BrokerException { IsRetriable: true } || error is BrokerUnavailableException { WasNeverAvailable: true })
         {
@@ -241,7 +241,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
 
     // ---- attempts
 
-    private void Begin(KeyLane lane) => _job.Attempt(lane.Held.Peek().Record, lane.Failures, _consumer.HandBack, _tenures[lane.Partition].Ended.Token)
+    private void Begin(KeyLane lane) => _job.Attempt(lane.Held.Peek().Record, lane.Failures, _consumer.Forwarder, _owned[lane.Partition].Ended.Token)
         .PipeTo(Self, Self, delay => new Attempted(lane, delay, null), error => new Attempted(lane, null, error));
 
     private void OnAttempted(Attempted attempted)
@@ -267,7 +267,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
     private void Commit()
     {
         if (_isCommitting) return;
-        var commits = CommitsOf(_lanes.Partitions).Where(each => each.Value != _tenures[each.Key].Committed).ToDictionary();
+        var commits = CommitsOf(_lanes.Partitions).Where(each => each.Value != _owned[each.Key].Committed).ToDictionary();
         if (commits.Count == 0) return;
         _isCommitting = true;
         Send(commits).PipeTo(Self, Self, () => new Committed(commits, null), error => new Committed(commits, error));
@@ -279,7 +279,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
 
     /// <summary>The consumer's position is past the records taken from it, and past offsets without a record, such as markers and delayed records. During a revocation it may be past a record that was dropped here, so it is not used.</summary>
     private Offset PositionOf(PartitionLanes partition) =>
-        _consumer.Board.Assigned.GetValueOrDefault(partition.Partition) is { IsGone: false, Position: { } position } ? position : Offset.None;
+        _consumer.Shared.Assigned.GetValueOrDefault(partition.Partition) is { IsGone: false, Position: { } position } ? position : Offset.None;
 
     private Task Send(Dictionary<PartitionLanes, CommittedOffset> commits) => _consumer.CommitAsync(commits.ToDictionary(
         each => each.Key.Partition, each => _keepsNotes ? each.Value : each.Value with { Metadata = "" }));
@@ -289,7 +289,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         _isCommitting = false;
         if (committed.Error is null)
         {
-            foreach (var (partition, commit) in committed.Commits) _tenures.GetValueOrDefault(partition)?.Committed = commit;
+            foreach (var (partition, commit) in committed.Commits) _owned.GetValueOrDefault(partition)?.Committed = commit;
             return;
         }
 
@@ -307,7 +307,7 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         _revoke = revoke;
         foreach (var partition in LanesOf(revoke)) partition.IsHalted = true;
         if (revoke.Revoked.AreLost) EndRevoke();
-        else Timers.StartSingleTimer(new RevokeTick(), new RevokeTick(), Patience);
+        else Timers.StartSingleTimer(new RevokeTick(), new RevokeTick(), RevokeTimeout);
     }
 
     private void EndRevoke()
@@ -321,15 +321,15 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
         {
             if (partition.Running > 0 && !revoke.Revoked.AreLost)
             {
-                _logging.Warning("{0} is released while {1} of its records are still being processed, after {2}", partition.Partition, partition.Running, Patience);
+                _logging.Warning("{0} is released while {1} of its records are still being processed, after {2}", partition.Partition, partition.Running, RevokeTimeout);
             }
 
             Close(partition);
         }
 
-        GiveUpAsync(Send(commits), revoke).PipeTo(Self, Self, failure: error => new Committed(commits, error));
+        CompleteRevokeAsync(Send(commits), revoke).PipeTo(Self, Self, failure: error => new Committed(commits, error));
 
-        static async Task GiveUpAsync(Task commit, Revoke revoke)
+        static async Task CompleteRevokeAsync(Task commit, Revoke revoke)
         {
             try
             {
@@ -345,8 +345,8 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
     private void Close(PartitionLanes partition)
     {
         _lanes.Close(partition);
-        _tenures.Remove(partition, out var tenure);
-        tenure!.Interrupt();
+        _owned.Remove(partition, out var owned);
+        owned!.Interrupt();
     }
 
     /// <summary>Closes the consumer, which revokes all partitions as a rebalance does.</summary>
@@ -354,12 +354,12 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
     {
         if (_end is not null) return;
         _end = why;
-        foreach (var tenure in _tenures.Values) tenure.Interrupt();
+        foreach (var owned in _owned.Values) owned.Interrupt();
         _consumer.DisposeAsync().AsTask().PipeTo(Self, Self, () => new Closed(), _ => new Closed());
     }
 
     /// <summary>A partition's resources while this consumer owns it.</summary>
-    private sealed class Tenure(PartitionBatches batches)
+    private sealed class OwnedPartition(PartitionBatches batches)
     {
         public PartitionBatches Batches => batches;
 
@@ -385,11 +385,11 @@ internal sealed class ProcessingActor : ReceiveActor, IWithTimers, IDisposable
 
     private sealed record Revoke(PartitionsRevoked Revoked, TaskCompletionSource Done);
 
-    private sealed record ReadTick(Tenure Of);
+    private sealed record ReadTick(OwnedPartition Of);
 
     private sealed record PullTick;
 
-    private sealed record WakeTick;
+    private sealed record BackoffTick;
 
     private sealed record CommitTick;
 

@@ -9,9 +9,9 @@ namespace ActorBroker.Client.Producing;
 internal sealed class Accumulator(ProducerSettings settings, IPartitioner partitioner, Func<TimeSpan> now)
 {
     private readonly ConcurrentDictionary<TopicPartition, PartitionBuffer> _buffers = [];
-    private readonly ConcurrentQueue<PartitionBuffer> _news = [];
-    private Action _wake = () => { };
-    private int _isWoken;
+    private readonly ConcurrentQueue<PartitionBuffer> _changed = [];
+    private Action _notify = () => { };
+    private int _isNotified;
     private volatile bool _isShut;
 
     public int BatchBytes => settings.BatchBytes;
@@ -46,23 +46,23 @@ internal sealed class Accumulator(ProducerSettings settings, IPartitioner partit
     }
 
     /// <summary>Sets the callback that notifies the engine of an opened or closed batch. Call it once, before the first record.</summary>
-    public void WakeBy(Action wake) => _wake = wake;
+    public void NotifyWith(Action notify) => _notify = notify;
 
     /// <summary>Queues a changed buffer, and notifies the engine unless a notification is pending.</summary>
-    public void Tell(PartitionBuffer buffer)
+    public void MarkChanged(PartitionBuffer buffer)
     {
-        _news.Enqueue(buffer);
-        if (Interlocked.Exchange(ref _isWoken, 1) == 0)
+        _changed.Enqueue(buffer);
+        if (Interlocked.Exchange(ref _isNotified, 1) == 0)
         {
-            _wake();
+            _notify();
         }
     }
 
     /// <summary>Re-arms the notification. The engine calls this before taking the changed buffers.</summary>
-    public void Awake() => Interlocked.Exchange(ref _isWoken, 0);
+    public void RearmNotification() => Interlocked.Exchange(ref _isNotified, 0);
 
     /// <summary>For the engine: takes the next changed buffer.</summary>
-    public bool TryTakeNews([NotNullWhen(true)] out PartitionBuffer? buffer) => _news.TryDequeue(out buffer);
+    public bool TryTakeChanged([NotNullWhen(true)] out PartitionBuffer? buffer) => _changed.TryDequeue(out buffer);
 
     /// <summary>For the engine: rejects further records. Buffered ones stay until they are taken.</summary>
     public void Shut()

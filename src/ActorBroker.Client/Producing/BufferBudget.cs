@@ -27,7 +27,7 @@ internal sealed class BufferBudget(long bytes)
             return true;
         }
 
-        Give(count);
+        Release(count);
         return false;
     }
 
@@ -44,12 +44,12 @@ internal sealed class BufferBudget(long bytes)
             Volatile.Write(ref _waiting, _waiters.Count);
         }
 
-        Give(0);
+        Release(0);
         using var cancelled = ct.UnsafeRegister(_ => Cancel(waiter, ct), null);
         await waiter.Task.ConfigureAwait(false);
     }
 
-    public void Give(long count)
+    public void Release(long count)
     {
         Interlocked.Add(ref _left, count);
         if (Volatile.Read(ref _waiting) == 0)
@@ -87,7 +87,7 @@ internal sealed class BufferBudget(long bytes)
         if (wasWaiting)
         {
             waiter.SetCanceled(ct);
-            Give(0);   // the next one may need less
+            Release(0);   // the next one may need less
         }
     }
 

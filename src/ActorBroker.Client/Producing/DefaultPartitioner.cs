@@ -7,24 +7,24 @@ namespace ActorBroker.Client;
 public sealed class DefaultPartitioner : IPartitioner
 {
     private static int _instances;
-    private readonly ConcurrentDictionary<string, Turn> _turns = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, StickyPartition> _sticky = new(StringComparer.Ordinal);
     private readonly int _start = Interlocked.Increment(ref _instances) & 0xffff;    // so that producers start at different partitions
 
     /// <inheritdoc/>
     public int Choose(string topic, NullableBytes key, int partitionCount) => key.IsNull
-        ? _turns.GetOrAdd(topic, static (_, start) => new Turn(start), _start).Of(partitionCount)
+        ? _sticky.GetOrAdd(topic, static (_, start) => new StickyPartition(start), _start).Of(partitionCount)
         : Murmur2.PartitionOf(key.Span, partitionCount);
 
     /// <inheritdoc/>
     public void BatchClosed(string topic, int partition)
     {
-        if (_turns.TryGetValue(topic, out var turn))
+        if (_sticky.TryGetValue(topic, out var sticky))
         {
-            turn.Leave(partition);
+            sticky.Leave(partition);
         }
     }
 
-    private sealed class Turn(int number)
+    private sealed class StickyPartition(int number)
     {
         private int _number = number;
         private int _partitionCount = 1;

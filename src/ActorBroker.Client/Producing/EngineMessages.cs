@@ -3,9 +3,9 @@ using Akka.Event;
 namespace ActorBroker.Client.Producing;
 
 /// <summary>To the engine: a buffer has changed.</summary>
-internal sealed record Wake
+internal sealed record BuffersChanged
 {
-    public static readonly Wake Instance = new();
+    public static readonly BuffersChanged Instance = new();
 }
 
 /// <summary>To the engine: close all open batches, and complete <paramref name="Done"/> when all current batches have an outcome.</summary>
@@ -18,7 +18,7 @@ internal sealed record CloseProducer(TimeSpan Timeout) : IDeadLetterSuppression;
 internal sealed record LinkLost(SessionError Error, string Message);
 
 /// <summary>To the engine: the metadata refresh for a partition has completed or failed.</summary>
-internal sealed record LeaderSought(PartitionLane Lane, Exception? Error) : IDeadLetterSuppression;
+internal sealed record LeaderRefreshed(PartitionLane Lane, Exception? Error) : IDeadLetterSuppression;
 
 /// <summary>Timer: the partition's backoff has elapsed.</summary>
 internal sealed record LaneTick(PartitionLane Lane);
@@ -42,4 +42,4 @@ internal sealed record BeginTransaction(ProducerIdentity Identity, TaskCompletio
 internal sealed record CloseTransaction(Exception Why, TaskCompletionSource Done);
 
 /// <summary>To the engine: the result of AddPartitionsToTxn.</summary>
-internal sealed record PartitionsJoined(ProducerIdentity Identity, IReadOnlyList<PartitionLane> Lanes, Exception? Error);
+internal sealed record PartitionsAddedToTransaction(ProducerIdentity Identity, IReadOnlyList<PartitionLane> Lanes, Exception? Error);

@@ -21,14 +21,14 @@ internal sealed class NodeLink(NodeId node)
     public IActorRef Actor { get; private set; } = ActorRefs.Nobody;
 
     /// <summary>Whether a write adds its partition to the transaction implicitly (KIP-890), without AddPartitionsToTxn.</summary>
-    public bool Joins { get; private set; }
+    public bool AddsPartitionsImplicitly { get; private set; }
 
     public TimeSpan Pause { get; set; }
 
     /// <summary>Partitions that wait for the session, or for credit.</summary>
-    public Queue<PartitionLane> Line { get; } = [];
+    public Queue<PartitionLane> WaitingLanes { get; } = [];
 
-    public IReadOnlyCollection<SentBatch> Unanswered => _sent.Values;
+    public IReadOnlyCollection<SentBatch> InFlight => _sent.Values;
 
     /// <summary>Where the session was opened.</summary>
     public string? Address { get; private set; }
@@ -38,7 +38,7 @@ internal sealed class NodeLink(NodeId node)
     public void Opened(ProducerOpened opened)
     {
         Check.That(_sent.Count == 0);
-        (State, _creditBytes, _creditBatches, _bytesOut, Joins) = (NodeLinkState.Open, opened.CreditBytes, opened.CreditBatches, 0, opened.Joins);
+        (State, _creditBytes, _creditBatches, _bytesOut, AddsPartitionsImplicitly) = (NodeLinkState.Open, opened.CreditBytes, opened.CreditBatches, 0, opened.AddsPartitionsImplicitly);
     }
 
     /// <summary>Drops the session until <see cref="Resume"/>, and returns the batches that were in flight.</summary>
@@ -65,7 +65,7 @@ internal sealed class NodeLink(NodeId node)
     }
 
     /// <summary>Removes a batch that has its response; null if it is unknown.</summary>
-    public SentBatch? Answered(long number)
+    public SentBatch? Complete(long number)
     {
         if (!_sent.Remove(number, out var sent))
         {

@@ -24,7 +24,7 @@ internal sealed class PartitionBuffer(TopicPartition partition, Accumulator owne
     public bool TryAdd(long timestampMs, in SerializedRecord record, ISendOutcome outcome)
     {
         var hasClosed = false;
-        bool mustTell;
+        bool mustNotify;
         lock (_gate)
         {
             if (_isShut)
@@ -42,22 +42,22 @@ internal sealed class PartitionBuffer(TopicPartition partition, Accumulator owne
 
                 _open = Open(record.BytesMax);
                 Check.That(_open.TryAdd(timestampMs, record, outcome));
-                mustTell = true;
+                mustNotify = true;
             }
             else
             {
-                mustTell = false;
+                mustNotify = false;
             }
 
             // Close the batch now if another record of this size would not fit.
             if (_open.SizeInBytes + record.BytesMax > owner.BatchBytes)
             {
                 Close();
-                hasClosed = mustTell = true;
+                hasClosed = mustNotify = true;
             }
 
-            mustTell &= !_isKnownToEngine;
-            _isKnownToEngine |= mustTell;
+            mustNotify &= !_isKnownToEngine;
+            _isKnownToEngine |= mustNotify;
         }
 
         if (hasClosed)
@@ -65,9 +65,9 @@ internal sealed class PartitionBuffer(TopicPartition partition, Accumulator owne
             owner.Partitioner.BatchClosed(Partition.Topic, Partition.Partition);
         }
 
-        if (mustTell)
+        if (mustNotify)
         {
-            owner.Tell(this);
+            owner.MarkChanged(this);
         }
 
         return true;

@@ -18,7 +18,7 @@ internal sealed class PartitionLane(PartitionBuffer buffer, PartitionQueue queue
     public bool IsBlocked { get; set; }
 
     /// <summary>Whether it is in a link's queue of waiting partitions.</summary>
-    public bool IsInLine { get; set; }
+    public bool IsWaitingForLink { get; set; }
 
     public TimeSpan Pause { get; set; }
 

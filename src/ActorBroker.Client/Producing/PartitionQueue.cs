@@ -21,7 +21,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
     private int _nextSequence;
     private long _nextOrdinal;
     private bool _isConfirmed = !isIdempotent;
-    private bool _mustStartOver;
+    private bool _mustBumpEpoch;
     private bool _isOutOfEpochs;
 
     /// <summary>The number of unfinished batches.</summary>
@@ -48,7 +48,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
     /// <param name="producerId">The current producer ID; −1 if there is none yet.</param>
     public QueuedBatch? Next(long producerId)
     {
-        if (InFlight >= Limit || (_mustStartOver && InFlight > 0) || (_isOutOfEpochs && producerId == _producerId))
+        if (InFlight >= Limit || (_mustBumpEpoch && InFlight > 0) || (_isOutOfEpochs && producerId == _producerId))
         {
             return null;
         }
@@ -103,7 +103,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
         }
 
         Remove(batch);
-        StartOverWhenQuiet(failed);
+        BumpEpochWhenDrained(failed);
         return true;
     }
 
@@ -123,7 +123,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
             batch.MayBeWritten = true;
         }
 
-        var isOutOfOrder = isIdempotent && error == SessionError.OutOfOrderSequence && (_mustStartOver || !ReferenceEquals(_batches[0], batch));
+        var isOutOfOrder = isIdempotent && error == SessionError.OutOfOrderSequence && (_mustBumpEpoch || !ReferenceEquals(_batches[0], batch));
         if (isOutOfOrder || SessionErrors.IsRetriable(error))
         {
             WaitAgain(batch);
@@ -133,7 +133,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
             Fail(batch, failed);
         }
 
-        StartOverWhenQuiet(failed);
+        BumpEpochWhenDrained(failed);
         return true;
     }
 
@@ -147,7 +147,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
 
         (batch.LastError, batch.LastMessage, batch.MayBeWritten) = (error, message, true);
         WaitAgain(batch);
-        StartOverWhenQuiet(failed);
+        BumpEpochWhenDrained(failed);
     }
 
     /// <summary>Fails what is past its deadline.</summary>
@@ -160,7 +160,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
             Fail(batch, failed);
         }
 
-        StartOverWhenQuiet(failed);
+        BumpEpochWhenDrained(failed);
     }
 
     /// <summary>Fails all batches after an authorization error.</summary>
@@ -189,7 +189,7 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
     {
         Check.That(_batches.Count == 0);
         (_producerId, _epoch, _nextSequence) = (identity.Id, identity.Epoch, 0);
-        (_isConfirmed, _mustStartOver, _isOutOfEpochs) = (false, false, false);
+        (_isConfirmed, _mustBumpEpoch, _isOutOfEpochs) = (false, false, false);
     }
 
     /// <summary>Errors that a broker detects before appending. Any other can follow an append.</summary>
@@ -241,23 +241,23 @@ internal sealed class PartitionQueue(int inFlightMax, bool isIdempotent)
             return;
         }
 
-        if (!batch.MayBeWritten && !_mustStartOver && After(batch.BaseSequence, batch.RecordCount) == _nextSequence)
+        if (!batch.MayBeWritten && !_mustBumpEpoch && After(batch.BaseSequence, batch.RecordCount) == _nextSequence)
         {
             _nextSequence = batch.BaseSequence;    // no later batch has numbers
             return;
         }
 
-        _mustStartOver = true;
+        _mustBumpEpoch = true;
     }
 
-    private void StartOverWhenQuiet(List<QueuedBatch> failed)
+    private void BumpEpochWhenDrained(List<QueuedBatch> failed)
     {
-        if (!_mustStartOver || InFlight > 0)
+        if (!_mustBumpEpoch || InFlight > 0)
         {
             return;
         }
 
-        _mustStartOver = false;
+        _mustBumpEpoch = false;
         for (var i = 0; i < _batches.Count; i++)
         {
             var batch = _batches[i];

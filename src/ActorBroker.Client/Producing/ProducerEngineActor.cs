@@ -21,7 +21,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
     private readonly List<ProducerBatch> _closed = [];     // empty between calls
     private readonly List<QueuedBatch> _failed = [];       // empty between messages
     private readonly TransactionGate? _transactions;       // null: the producer has none
-    private readonly AnswerWatch _answers;
+    private readonly ResponseWatchdog _watchdog;
     private readonly TimeSpan _checkInterval;
     private long _producerId = -1;
     private bool _isChecking;
@@ -32,16 +32,16 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         _shared = shared;
         _settings = shared.Settings;
         _accumulator = shared.Accumulator;
-        _answers = new AnswerWatch(shared);
+        _watchdog = new ResponseWatchdog(shared);
         _checkInterval = _settings.DeliveryTimeout / 10 < CheckIntervalMax ? _settings.DeliveryTimeout / 10 : CheckIntervalMax;
         _transactions = shared.Transactions is { } transactions ? new TransactionGate(transactions, _nodes.Values, _lanes, Drop, Pump, Self) : null;
         Receive<BatchStored>(OnStored);
-        Receive<Wake>(_ => OnWake());
+        Receive<BuffersChanged>(_ => OnBuffersChanged());
         Receive<BatchRefused>(OnRefused);
         Receive<ProducerOpened>(OnOpened);
         Receive<LinkLost>(OnLinkLost);
         Receive<Terminated>(terminated => LoseLink(terminated.ActorRef, SessionError.None, "the link ended"));
-        Receive<LeaderSought>(OnLeaderSought);
+        Receive<LeaderRefreshed>(OnLeaderRefreshed);
         Receive<LaneTick>(OnLaneTick);
         Receive<LingerTick>(tick => Pump(tick.Lane));
         Receive<NodeTick>(tick => OnNodeTick(tick.Node));
@@ -51,7 +51,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         Receive<CloseTick>(_ => Context.Stop(Self));
         Receive<BeginTransaction>(begin => _producerId = _transactions!.Begin(begin));
         Receive<CloseTransaction>(close => _transactions!.Close(close));
-        Receive<PartitionsJoined>(joined => _transactions!.Joined(joined));
+        Receive<PartitionsAddedToTransaction>(joined => _transactions!.OnPartitionsAdded(joined));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -75,16 +75,16 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
 
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
-    private void OnWake()
+    private void OnBuffersChanged()
     {
-        _accumulator.Awake();
-        while (_accumulator.TryTakeNews(out var buffer))
+        _accumulator.RearmNotification();
+        while (_accumulator.TryTakeChanged(out var buffer))
         {
             Pump(LaneOf(buffer));
         }
 
         StartChecking();
-        StopWhenAnswered();
+        StopWhenDrained();
     }
 
     private PartitionLane LaneOf(PartitionBuffer buffer)
@@ -129,7 +129,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
             var bytes = batch.Sealed.IsEmpty ? batch.SizeInBytes : batch.Sealed.Length;
             if (!link.HasCreditFor(bytes))
             {
-                WaitInLine(link, lane);
+                WaitForLink(link, lane);
                 return;
             }
 
@@ -202,7 +202,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         if (leader == NodeId.None || _shared.Cluster.AddressOf(leader) is not { } address)
         {
             lane.ViewNumber = Math.Max(lane.ViewNumber, view.Number);
-            SeekLeader(lane);
+            RefreshLeader(lane);
             return null;
         }
 
@@ -218,7 +218,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         }
 
         lane.ViewNumber = view.Number;
-        WaitInLine(link, lane);
+        WaitForLink(link, lane);
         if (link.State == NodeLinkState.Idle)
         {
             OpenLink(link, address);
@@ -232,22 +232,22 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         return null;
     }
 
-    private static void WaitInLine(NodeLink link, PartitionLane lane)
+    private static void WaitForLink(NodeLink link, PartitionLane lane)
     {
-        if (!lane.IsInLine)
+        if (!lane.IsWaitingForLink)
         {
-            lane.IsInLine = true;
-            link.Line.Enqueue(lane);
+            lane.IsWaitingForLink = true;
+            link.WaitingLanes.Enqueue(lane);
         }
     }
 
     /// <summary>Pumps each waiting partition once.</summary>
-    private void ServeLine(NodeLink link)
+    private void PumpWaiting(NodeLink link)
     {
-        for (var left = link.Line.Count; left > 0 && (link.State != NodeLinkState.Open || link.HasCreditFor(1)); left--)
+        for (var left = link.WaitingLanes.Count; left > 0 && (link.State != NodeLinkState.Open || link.HasCreditFor(1)); left--)
         {
-            var lane = link.Line.Dequeue();
-            lane.IsInLine = false;
+            var lane = link.WaitingLanes.Dequeue();
+            lane.IsWaitingForLink = false;
             Pump(lane);
         }
     }
@@ -255,7 +255,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
     private void OpenLink(NodeLink link, string address)
     {
         var request = new OpenProducer(_settings.IsIdempotent, _producerId, 0) { TransactionalId = _settings.TransactionalId };
-        var node = _shared.Cluster.WayTo(address);
+        var node = _shared.Cluster.RouteTo(address);
         var timeout = _shared.Cluster.Settings.ConnectTimeout;
         var actor = Context.Watch(Context.ActorOf(Props.Create(() => new SessionLinkActor(node, request, timeout))));
         link.Opening(actor, address);
@@ -276,7 +276,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
 
         link.Pause = TimeSpan.Zero;
         link.Opened(opened);
-        ServeLine(link);
+        PumpWaiting(link);
     }
 
     private void OnLinkLost(LinkLost lost) => LoseLink(Sender, lost.Error, lost.Message);
@@ -291,8 +291,8 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         _log.Info("The producer's session with node {0} ended: {1}{2}", link.Node, error == SessionError.None ? "" : $"{error}, ", message);
         Context.Unwatch(actor);
         Context.Stop(actor);
-        var lanes = new HashSet<PartitionLane>(link.Line);
-        link.Line.Clear();
+        var lanes = new HashSet<PartitionLane>(link.WaitingLanes);
+        link.WaitingLanes.Clear();
         foreach (var sent in link.Lose())
         {
             sent.Lane.Queue.Lost(sent.Batch, error, message, _failed);
@@ -303,27 +303,27 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         Timers.StartSingleTimer(link, new NodeTick(link), link.Pause);
         foreach (var lane in lanes)
         {
-            lane.IsInLine = false;
+            lane.IsWaitingForLink = false;
             if (error == SessionError.NotAllowed)
             {
                 lane.Queue.RefuseAll(error, message, _failed);
             }
 
-            SeekLeader(lane);
+            RefreshLeader(lane);
         }
 
-        FailFailed();
+        CompleteFailed();
     }
 
     private void OnNodeTick(NodeLink link)
     {
         link.Resume();
-        ServeLine(link);
+        PumpWaiting(link);
     }
 
     private void OnStored(BatchStored stored)
     {
-        if (!_links.TryGetValue(Sender, out var link) || link.Answered(stored.Number) is not { } sent)
+        if (!_links.TryGetValue(Sender, out var link) || link.Complete(stored.Number) is not { } sent)
         {
             return;
         }
@@ -335,12 +335,12 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
             Complete(sent.Batch, null);
         }
 
-        AfterAnswer(link, sent.Lane);
+        AfterResponse(link, sent.Lane);
     }
 
     private void OnRefused(BatchRefused refused)
     {
-        if (!_links.TryGetValue(Sender, out var link) || link.Answered(refused.Number) is not { } sent)
+        if (!_links.TryGetValue(Sender, out var link) || link.Complete(refused.Number) is not { } sent)
         {
             return;
         }
@@ -350,7 +350,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         {
             if (SessionErrors.NeedsNewView(refused.Error))
             {
-                SeekLeader(lane);
+                RefreshLeader(lane);
             }
             else if (refused.Error != SessionError.OutOfOrderSequence)
             {
@@ -358,19 +358,19 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
             }
         }
 
-        AfterAnswer(link, lane);
+        AfterResponse(link, lane);
     }
 
-    private void AfterAnswer(NodeLink link, PartitionLane lane)
+    private void AfterResponse(NodeLink link, PartitionLane lane)
     {
-        FailFailed();
+        CompleteFailed();
         Pump(lane);
-        ServeLine(link);
-        StopWhenAnswered();
+        PumpWaiting(link);
+        StopWhenDrained();
     }
 
     /// <summary>Blocks the partition until there is newer metadata than the view that failed.</summary>
-    private void SeekLeader(PartitionLane lane)
+    private void RefreshLeader(PartitionLane lane)
     {
         if (lane.IsBlocked)
         {
@@ -379,17 +379,17 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
 
         lane.IsBlocked = true;
         _shared.Cluster.RefreshAsync([lane.Partition.Topic], createMissing: false, lane.ViewNumber, _shared.Aborted)
-            .PipeTo(Self, success: _ => new LeaderSought(lane, null), failure: error => new LeaderSought(lane, error));
+            .PipeTo(Self, success: _ => new LeaderRefreshed(lane, null), failure: error => new LeaderRefreshed(lane, error));
     }
 
-    private void OnLeaderSought(LeaderSought sought)
+    private void OnLeaderRefreshed(LeaderRefreshed refreshed)
     {
-        var lane = sought.Lane;
+        var lane = refreshed.Lane;
         lane.IsBlocked = false;
         var leader = _shared.Cluster.View.LeaderOf(lane.Partition);
-        if (sought.Error is not null || leader == NodeId.None || leader == lane.Link?.Node)
+        if (refreshed.Error is not null || leader == NodeId.None || leader == lane.Link?.Node)
         {
-            _shared.Cluster.Doubt(leader);
+            _shared.Cluster.Deprioritize(leader);
             PauseLane(lane);    // the leader is unchanged, so back off
             return;
         }
@@ -429,7 +429,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
             LoseLink(actor, SessionError.None, "the producer needs a new id");
         }
 
-        SeekLeader(lane);
+        RefreshLeader(lane);
     }
 
     private void StartChecking()
@@ -456,29 +456,29 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
 
             Enqueue(lane);
             lane.Queue.Expire(now, _failed);
-            FailFailed();
+            CompleteFailed();
             Pump(lane);
             isBusy |= lane.Queue.Count > 0 || lane.HasOpen;
         }
 
-        if (LoseSilentLinks(now) || isBusy)
+        if (DropStalledLinks(now) || isBusy)
         {
             StartChecking();
         }
 
-        StopWhenAnswered();
+        StopWhenDrained();
     }
 
     /// <returns>True if any batch is in flight.</returns>
-    private bool LoseSilentLinks(TimeSpan now)
+    private bool DropStalledLinks(TimeSpan now)
     {
         var isBusy = false;
         foreach (var (actor, link) in new List<KeyValuePair<IActorRef, NodeLink>>(_links))
         {
-            foreach (var sent in link.Unanswered)
+            foreach (var sent in link.InFlight)
             {
                 isBusy = true;
-                if (_answers.WhyInVain(link.Node, sent, now) is { } reason)
+                if (_watchdog.FindStall(link.Node, sent, now) is { } reason)
                 {
                     LoseLink(actor, SessionError.TimedOut, reason);
                     break;
@@ -492,7 +492,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
     private void OnFlush(FlushProducer flush)
     {
         var count = new FlushCount(flush.Done);
-        OnWake();
+        OnBuffersChanged();
         foreach (var lane in AllLanes())
         {
             lane.Buffer.TakeAll(_closed);
@@ -513,16 +513,16 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
     {
         _isClosing = true;
         Timers.StartSingleTimer(new CloseTick(), new CloseTick(), close.Timeout);
-        OnWake();
+        OnBuffersChanged();
         foreach (var lane in AllLanes())
         {
             Pump(lane);
         }
 
-        StopWhenAnswered();
+        StopWhenDrained();
     }
 
-    private void StopWhenAnswered()
+    private void StopWhenDrained()
     {
         if (!_isClosing || _shared.Waiting > 0)
         {
@@ -541,9 +541,9 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
         Context.Stop(Self);
     }
 
-    private void FailFailed()
+    private void CompleteFailed()
     {
-        _transactions?.CheckQuiet();
+        _transactions?.CheckDrained();
         if (_failed.Count == 0)
         {
             return;
@@ -591,7 +591,7 @@ internal sealed class ProducerEngineActor : ReceiveActor, IWithTimers
             batch.Fail(error);
         }
 
-        _accumulator.Budget.Give(batch.BytesTaken);
+        _accumulator.Budget.Release(batch.BytesTaken);
         batch.Release(_accumulator.Pool);
         if (batch.Flushes is { } flushes)
         {

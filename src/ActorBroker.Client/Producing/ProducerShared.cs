@@ -61,7 +61,7 @@ internal sealed class ProducerShared : IDisposable
     {
         if (Interlocked.Decrement(ref _waiting) == 0 && _isClosed)
         {
-            Engine.Tell(Wake.Instance, ActorRefs.NoSender);
+            Engine.Tell(BuffersChanged.Instance, ActorRefs.NoSender);
         }
     }
 

@@ -19,7 +19,7 @@ internal static class ProducerStart
         shared.Engine = engine;
         client.Producers[shared] = 0;
         _ = shared.Ended.ContinueWith(_ => client.Producers.TryRemove(shared, out byte _), TaskScheduler.Default);
-        accumulator.WakeBy(() => engine.Tell(Wake.Instance, ActorRefs.NoSender));
+        accumulator.NotifyWith(() => engine.Tell(BuffersChanged.Instance, ActorRefs.NoSender));
         var sender = new RecordSender<TKey, TValue>(shared, keys, values, options.Clock ?? client.Cluster.Clock);
         shared.WhenNoneWaits = sender.WhenNoneWaits;
         return sender;

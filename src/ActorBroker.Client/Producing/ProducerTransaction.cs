@@ -12,7 +12,7 @@ public sealed class ProducerTransaction : IAsyncDisposable
     private readonly ProducerTransactions _owner;
     private volatile TransactionStage _stage;
     private volatile Exception? _failure;
-    private volatile bool _hasReached;
+    private volatile bool _hasReachedBroker;
 
     internal ProducerTransaction(ProducerTransactions owner) => _owner = owner;
 
@@ -30,13 +30,13 @@ public sealed class ProducerTransaction : IAsyncDisposable
     }
 
     /// <summary>Whether a broker may know of the transaction, so that it needs an EndTxn request.</summary>
-    internal bool HasReached
+    internal bool HasReachedBroker
     {
-        get => _hasReached;
-        set => _hasReached = value;
+        get => _hasReachedBroker;
+        set => _hasReachedBroker = value;
     }
 
-    internal bool WasEndAsked { get; set; }
+    internal bool WasEndSent { get; set; }
 
     /// <summary>Adds the offsets of all records that the consumer has delivered, including the current one, to the transaction.</summary>
     /// <param name="consumer">A consumer with a group and <see cref="CommitMode.Manual"/>.</param>
@@ -64,7 +64,7 @@ public sealed class ProducerTransaction : IAsyncDisposable
     public Task SendOffsetsAsync(string groupId, IEnumerable<KeyValuePair<TopicPartition, Offset>> offsets, CancellationToken ct = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(groupId);
-        return _owner.CommitAsync(this, new GroupProgress(groupId, "", GroupIdentity.Nobody, [.. offsets.Select(each => (each.Key, each.Value))]), ct);
+        return _owner.CommitAsync(this, new GroupProgress(groupId, "", GroupIdentity.None, [.. offsets.Select(each => (each.Key, each.Value))]), ct);
     }
 
     internal Task SendOffsetsAsync(GroupProgress progress, CancellationToken ct) => _owner.CommitAsync(this, progress, ct);

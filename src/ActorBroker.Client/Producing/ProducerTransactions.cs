@@ -10,7 +10,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
     private volatile ProducerTransaction? _current;
     private volatile ProducerFencedException? _fenced;
     private ProducerIdentity? _identity;
-    private bool _isUsedUp;    // the epoch must be bumped, because writes of an aborted transaction may still be in flight
+    private bool _needsEpochBump;    // the epoch must be bumped, because writes of an aborted transaction may still be in flight
     private int _isBusy;
 
     public static InvalidOperationException NoneIsOpen() => new("This producer writes in transactions, and none is open: BeginTransactionAsync comes first.");
@@ -22,7 +22,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         : null;
 
     /// <summary>For the engine: notes that the transaction is about to reach a broker.</summary>
-    public void Reach() => _current!.HasReached = true;
+    public void MarkReachedBroker() => _current!.HasReachedBroker = true;
 
     /// <summary>For the engine: returns the fencing exception if the error means that the producer is fenced, otherwise null.</summary>
     public ProducerFencedException? Fenced(ProduceException error) => IsFenced(error) ? Fence(error) : null;
@@ -50,12 +50,12 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
     }
 
     /// <summary>For the engine: adds partitions to the transaction, on brokers that do not add them implicitly.</summary>
-    public Task JoinAsync(ProducerIdentity identity, IReadOnlyCollection<TopicPartition> partitions) => calls.JoinAsync(identity, partitions, shared.Aborted);
+    public Task AddPartitionsAsync(ProducerIdentity identity, IReadOnlyCollection<TopicPartition> partitions) => calls.AddToTransactionAsync(identity, partitions, shared.Aborted);
 
     /// <summary>Takes over the transactional ID, which ends any transaction of a previous producer. A group's pending offsets may wait for that.</summary>
-    public Task TakeOverAsync(CancellationToken ct) => InTurnAsync(() => IdentifyAsync(ct));
+    public Task TakeOverAsync(CancellationToken ct) => ExclusivelyAsync(() => InitProducerIdAsync(ct));
 
-    public Task<ProducerTransaction> BeginAsync(CancellationToken ct) => InTurnAsync(async () =>
+    public Task<ProducerTransaction> BeginAsync(CancellationToken ct) => ExclusivelyAsync(async () =>
     {
         if (_fenced is { } fenced)
         {
@@ -72,13 +72,13 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
             await EndAsync(undecided, ct).ConfigureAwait(false);
         }
 
-        var identity = await IdentifyAsync(ct).ConfigureAwait(false);
+        var identity = await InitProducerIdAsync(ct).ConfigureAwait(false);
         await shared.AskEngineAsync(done => new BeginTransaction(identity, done), ct).ConfigureAwait(false);
         ThrowIfClosed();
         return _current = new ProducerTransaction(this);
     });
 
-    public Task CommitAsync(ProducerTransaction transaction, GroupProgress progress, CancellationToken ct) => InTurnAsync(async () =>
+    public Task CommitAsync(ProducerTransaction transaction, GroupProgress progress, CancellationToken ct) => ExclusivelyAsync(async () =>
     {
         ThrowIfNotOpen(transaction);
         try
@@ -89,7 +89,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
                 return true;
             }
 
-            transaction.HasReached = true;
+            transaction.HasReachedBroker = true;
             await calls.CommitAsync(_identity!, progress, ct).ConfigureAwait(false);
             ThrowIfLost(progress);    // if the partitions were reassigned to this consumer, it has restarted at the old offsets
             return true;
@@ -101,7 +101,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         }
     });
 
-    public Task CommitAsync(ProducerTransaction transaction, CancellationToken ct) => InTurnAsync(async () =>
+    public Task CommitAsync(ProducerTransaction transaction, CancellationToken ct) => ExclusivelyAsync(async () =>
     {
         if (transaction.Stage == TransactionStage.Committed)
         {
@@ -114,7 +114,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
             await shared.FlushAsync(ct).ConfigureAwait(false);
             ThrowIfNotOpen(transaction);
             await CloseAsync(transaction, NoneIsOpen(), ct).ConfigureAwait(false);
-            transaction.Stage = transaction.HasReached ? TransactionStage.Committing : TransactionStage.Committed;
+            transaction.Stage = transaction.HasReachedBroker ? TransactionStage.Committing : TransactionStage.Committed;
         }
 
         if (transaction.Stage == TransactionStage.Committing)
@@ -125,7 +125,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         return true;
     });
 
-    public Task AbortAsync(ProducerTransaction transaction, CancellationToken ct) => InTurnAsync(async () =>
+    public Task AbortAsync(ProducerTransaction transaction, CancellationToken ct) => ExclusivelyAsync(async () =>
     {
         if (transaction.Stage is TransactionStage.Committing or TransactionStage.Committed)
         {
@@ -137,7 +137,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         if (transaction.Stage is TransactionStage.Open or TransactionStage.Closed)
         {
             await CloseAsync(transaction, new TransactionException(SessionError.None, false, "The transaction was aborted."), ct).ConfigureAwait(false);
-            transaction.Stage = transaction.HasReached && _fenced is null ? TransactionStage.Aborting : TransactionStage.Aborted;
+            transaction.Stage = transaction.HasReachedBroker && _fenced is null ? TransactionStage.Aborting : TransactionStage.Aborted;
         }
 
         if (transaction.Stage == TransactionStage.Aborting)
@@ -156,10 +156,10 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
             return;
         }
 
-        using var patience = new CancellationTokenSource(shared.Settings.CloseTimeout, shared.Cluster.Clock);
+        using var timeout = new CancellationTokenSource(shared.Settings.CloseTimeout, shared.Cluster.Clock);
         try
         {
-            await AbortAsync(open, patience.Token).ConfigureAwait(false);
+            await AbortAsync(open, timeout.Token).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is BrokerException or OperationCanceledException or InvalidOperationException)
         {
@@ -167,12 +167,12 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         }
     }
 
-    private async Task<ProducerIdentity> IdentifyAsync(CancellationToken ct)
+    private async Task<ProducerIdentity> InitProducerIdAsync(CancellationToken ct)
     {
-        if (_identity is null || _isUsedUp)
+        if (_identity is null || _needsEpochBump)
         {
             _identity = await calls.BeginAsync(_identity, ct).ConfigureAwait(false);
-            _isUsedUp = false;
+            _needsEpochBump = false;
         }
 
         return _identity;
@@ -192,10 +192,10 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
         var isCommitted = transaction.Stage == TransactionStage.Committing;
         try
         {
-            var isRepeated = transaction.WasEndAsked;
-            transaction.WasEndAsked = true;
+            var isRepeated = transaction.WasEndSent;
+            transaction.WasEndSent = true;
             var next = await calls.EndAsync(_identity!, isCommitted, isRepeated, ct).ConfigureAwait(false);
-            _isUsedUp = next is null && !isCommitted;
+            _needsEpochBump = next is null && !isCommitted;
             _identity = next ?? _identity;
             transaction.Stage = isCommitted ? TransactionStage.Committed : TransactionStage.Aborted;
         }
@@ -208,15 +208,15 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
                 throw fenced;
             }
         }
-        catch (BrokerUnavailableException nobody)
+        catch (BrokerUnavailableException unavailable)
         {
             // This call sent nothing, but an earlier one may have reached a broker.
-            throw new BrokerTimeoutException($"The outcome of the transaction of '{id}' is not known. {nobody.Message}", innerException: nobody);
+            throw new BrokerTimeoutException($"The outcome of the transaction of '{id}' is not known. {unavailable.Message}", innerException: unavailable);
         }
         catch (BrokerException refused) when (refused is not (BrokerTimeoutException or ClientClosedException) && !refused.IsRetriable)
         {
             // The coordinator has no such transaction, so nothing is open. The next InitProducerId reveals whether this producer is fenced.
-            _isUsedUp = true;
+            _needsEpochBump = true;
             transaction.Stage = TransactionStage.Aborted;
             if (isCommitted)
             {
@@ -226,7 +226,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
     }
 
     /// <summary>Rejects concurrent calls, and records a fencing error permanently.</summary>
-    private async Task<T> InTurnAsync<T>(Func<Task<T>> call)
+    private async Task<T> ExclusivelyAsync<T>(Func<Task<T>> call)
     {
         if (Interlocked.Exchange(ref _isBusy, 1) != 0)
         {
@@ -279,7 +279,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
     }
 
     /// <summary>Whether a new transaction with the same records may succeed.</summary>
-    private static bool MayPass(Exception why) => why is BrokerException error && (error.IsRetriable || error.Error
+    private static bool IsRetriable(Exception why) => why is BrokerException error && (error.IsRetriable || error.Error
         is SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.RebalanceInProgress or SessionError.OutOfOrderSequence
         or SessionError.InvalidTransactionState or SessionError.TransactionAbortable or SessionError.UnknownTransactionalId);
 
@@ -296,7 +296,7 @@ internal sealed class ProducerTransactions(ProducerShared shared, string id, Tra
     }
 
     private TransactionException Failed(Exception why) => new(
-        (why as BrokerException)?.Error ?? SessionError.None, MayPass(why), $"The transaction of '{id}' cannot be committed, and has to be aborted: {why.Message}", why);
+        (why as BrokerException)?.Error ?? SessionError.None, IsRetriable(why), $"The transaction of '{id}' cannot be committed, and has to be aborted: {why.Message}", why);
 }
 
 /// <summary>The state of a transaction.</summary>

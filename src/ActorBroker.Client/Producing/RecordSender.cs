@@ -11,10 +11,10 @@ internal sealed class RecordSender<TKey, TValue>(
     private static readonly bool IsKeyPlain = typeof(TKey) == typeof(byte[]);
     private static readonly bool IsValuePlain = typeof(TValue) == typeof(byte[]);
 
-    private readonly ConcurrentDictionary<string, TopicLine<TKey, TValue>> _lines = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, TopicSendQueue<TKey, TValue>> _topics = new(StringComparer.Ordinal);
     private readonly bool _isKeyItsBytes = IsKeyPlain && ReferenceEquals(keySerializer, Serializers.Bytes);
     private readonly bool _isValueItsBytes = IsValuePlain && ReferenceEquals(valueSerializer, Serializers.Bytes);
-    private TopicLine<TKey, TValue>? _last;
+    private TopicSendQueue<TKey, TValue>? _last;
 
     public ProducerShared Shared => shared;
 
@@ -27,23 +27,23 @@ internal sealed class RecordSender<TKey, TValue>(
             return;
         }
 
-        var line = LineOf(record.Topic);
+        var queue = QueueOf(record.Topic);
         var taken = 0L;
-        if (line.IsEmpty && TryAccept(line, record, outcome, ref taken, out _) == Acceptance.Done)
+        if (queue.IsEmpty && TryAccept(queue, record, outcome, ref taken, out _) == Acceptance.Done)
         {
             return;
         }
 
-        line.Enqueue(record, outcome, ct);
+        queue.Enqueue(record, outcome, ct);
     }
 
     /// <summary>Completes when the currently waiting sends have been buffered or have failed.</summary>
     public Task WhenNoneWaits()
     {
         var waits = new List<Task>();
-        foreach (var line in _lines.Values)
+        foreach (var queue in _topics.Values)
         {
-            waits.Add(line.WhenEmptied());
+            waits.Add(queue.WhenEmptied());
         }
 
         return Task.WhenAll(waits);
@@ -51,7 +51,7 @@ internal sealed class RecordSender<TKey, TValue>(
 
     /// <param name="taken">Budget bytes that the caller has already reserved. They are used or released, and then set to 0.</param>
     /// <param name="bytes">The size that the record needs, with <see cref="Acceptance.NeedsRoom"/>.</param>
-    public Acceptance TryAccept(TopicLine<TKey, TValue> line, in ProducerRecord<TKey, TValue> record, ISendOutcome outcome, ref long taken, out int bytes)
+    public Acceptance TryAccept(TopicSendQueue<TKey, TValue> queue, in ProducerRecord<TKey, TValue> record, ISendOutcome outcome, ref long taken, out int bytes)
     {
         bytes = 0;
         if (shared.Transactions?.Refusal() is { } refusal)
@@ -61,7 +61,7 @@ internal sealed class RecordSender<TKey, TValue>(
             return Acceptance.Done;
         }
 
-        var buffers = line.Buffers;
+        var buffers = queue.Buffers;
         if (buffers.Length == 0 || record.Partition >= buffers.Length)
         {
             return Acceptance.NeedsTopic;
@@ -70,7 +70,7 @@ internal sealed class RecordSender<TKey, TValue>(
         var scratch = ScratchWriter.Rent();
         try
         {
-            return Serialize(line, buffers, record, outcome, scratch, ref taken, out bytes);
+            return Serialize(queue, buffers, record, outcome, scratch, ref taken, out bytes);
         }
         catch (Exception error)
         {
@@ -89,13 +89,13 @@ internal sealed class RecordSender<TKey, TValue>(
     {
         if (taken > 0)
         {
-            shared.Accumulator.Budget.Give(taken);
+            shared.Accumulator.Budget.Release(taken);
             taken = 0;
         }
     }
 
     private Acceptance Serialize(
-        TopicLine<TKey, TValue> line,
+        TopicSendQueue<TKey, TValue> queue,
         PartitionBuffer?[] buffers,
         in ProducerRecord<TKey, TValue> record,
         ISendOutcome outcome,
@@ -137,16 +137,16 @@ internal sealed class RecordSender<TKey, TValue>(
 
         var partition = record.Partition ?? shared.Accumulator.Partitioner.Choose(record.Topic, key, buffers.Length);
         var timestamp = (record.Timestamp ?? clock.GetUtcNow()).ToUnixTimeMilliseconds();
-        if (!line.BufferOf(buffers, partition).TryAdd(timestamp, serialized, outcome))
+        if (!queue.BufferOf(buffers, partition).TryAdd(timestamp, serialized, outcome))
         {
-            budget.Give(bytes);
+            budget.Release(bytes);
             outcome.Fail(ProducerShared.Closed());
         }
 
         return Acceptance.Done;
     }
 
-    private TopicLine<TKey, TValue> LineOf(string topic)
+    private TopicSendQueue<TKey, TValue> QueueOf(string topic)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
         var last = _last;
@@ -155,7 +155,7 @@ internal sealed class RecordSender<TKey, TValue>(
             return last;
         }
 
-        return _last = _lines.GetOrAdd(topic, static (name, sender) => new TopicLine<TKey, TValue>(name, sender), this);
+        return _last = _topics.GetOrAdd(topic, static (name, sender) => new TopicSendQueue<TKey, TValue>(name, sender), this);
     }
 }
 

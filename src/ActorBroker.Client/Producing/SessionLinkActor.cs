@@ -29,7 +29,7 @@ internal sealed class SessionLinkActor : ReceiveActor, IWithTimers
     {
         Receive<ProducerOpened>(OnOpened);
         Receive<RequestRefused>(refused => Lose(refused.Error, refused.Message));
-        Receive<OutOfReach>(node => Lose(SessionError.None, $"{node.Address}: {node.Reason}"));
+        Receive<BrokerUnreachable>(node => Lose(SessionError.None, $"{node.Address}: {node.Reason}"));
         Receive<OpenTick>(_ => Lose(SessionError.TimedOut, $"it did not open a session within {_openTimeout}"));
     }
 

@@ -23,7 +23,7 @@ internal sealed class TaskOutcome(ProducerTransactions? transactions) : TaskComp
 }
 
 /// <summary>Wraps the application's callback, so that a failure also fails the transaction.</summary>
-internal sealed class NotedOutcome(ProducerTransactions transactions, ISendOutcome outcome) : ISendOutcome
+internal sealed class TransactionalOutcome(ProducerTransactions transactions, ISendOutcome outcome) : ISendOutcome
 {
     public long TimestampMs
     {

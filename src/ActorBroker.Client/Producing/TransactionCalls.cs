@@ -8,7 +8,7 @@ namespace ActorBroker.Client.Producing;
 
 /// <summary>The requests of one transactional ID to the transaction and group coordinators. Retriable errors are retried for up to delivery-timeout.</summary>
 /// <remarks>Source: KIP-98, KIP-360 and KIP-447; where the broker has it, KIP-890.</remarks>
-internal sealed class TransactionCalls(BrokerQuestions brokers, string id, ProducerSettings settings)
+internal sealed class TransactionCalls(AdminRequestClient brokers, string id, ProducerSettings settings)
 {
     private readonly Coordinator _coordinator = new(end => brokers.ToTransactionCoordinatorAsync(id, end));
     private (string Group, Coordinator Coordinator)? _group;    // of the last offset commit
@@ -27,8 +27,8 @@ internal sealed class TransactionCalls(BrokerQuestions brokers, string id, Produ
         };
         return TryAsync(failure, end => _coordinator.AskAsync(async broker =>
         {
-            var response = await brokers.AskAsync<InitProducerIdResponse>(broker, request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, failure, (ErrorCode)response.ErrorCode == ErrorCode.InvalidTransactionTimeout
+            var response = await brokers.RequestAsync<InitProducerIdResponse>(broker, request, end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.ErrorCode, failure, (ErrorCode)response.ErrorCode == ErrorCode.InvalidTransactionTimeout
                 ? $"TransactionTimeout is {settings.TransactionTimeout}, and the broker allows less (its transaction.max.timeout.ms: 15 minutes, unless it was changed)"
                 : null);
             return new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
@@ -36,7 +36,7 @@ internal sealed class TransactionCalls(BrokerQuestions brokers, string id, Produ
     }
 
     /// <summary>Makes partitions part of the transaction, before they are written to.</summary>
-    public Task JoinAsync(ProducerIdentity producer, IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct)
+    public Task AddToTransactionAsync(ProducerIdentity producer, IReadOnlyCollection<TopicPartition> partitions, CancellationToken ct)
     {
         var failure = $"{partitions.First()} cannot become part of the transaction of '{id}'";
         var request = new AddPartitionsToTxnRequest
@@ -51,11 +51,11 @@ internal sealed class TransactionCalls(BrokerQuestions brokers, string id, Produ
         };
         return TryAsync(failure, end => _coordinator.AskAsync(async broker =>
         {
-            var response = await brokers.AskAsync<AddPartitionsToTxnResponse>(broker, request, end).ConfigureAwait(false);
+            var response = await brokers.RequestAsync<AddPartitionsToTxnResponse>(broker, request, end).ConfigureAwait(false);
             var codes = response.ResultsByTopicV3AndBelow.SelectMany(topic => topic.ResultsByPartition).Select(partition => partition.PartitionErrorCode);
             // OPERATION_NOT_ATTEMPTED marks the partitions that did not cause the failure, so it comes last.
             var error = codes.Where(code => code != 0).OrderBy(code => code == (short)ErrorCode.OperationNotAttempted).FirstOrDefault();
-            Refusal.ThrowIf(error, failure);
+            KafkaErrors.ThrowIf(error, failure);
             return true;
         }, end), ct);
     }
@@ -84,13 +84,13 @@ internal sealed class TransactionCalls(BrokerQuestions brokers, string id, Produ
         _group = (group, coordinator);
         return TryAsync(failure, end => coordinator.AskAsync(async broker =>
         {
-            if (!broker.Versions.Joins(ApiKey.TxnOffsetCommit))
+            if (!broker.Versions.UsesTransactionV2(ApiKey.TxnOffsetCommit))
             {
-                await JoinAsync(producer, group, end).ConfigureAwait(false);
+                await AddToTransactionAsync(producer, group, end).ConfigureAwait(false);
             }
 
-            var response = await brokers.AskAsync<TxnOffsetCommitResponse>(broker, request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode).FirstOrDefault(code => code != 0), failure);
+            var response = await brokers.RequestAsync<TxnOffsetCommitResponse>(broker, request, end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.Topics.SelectMany(topic => topic.Partitions).Select(partition => partition.ErrorCode).FirstOrDefault(code => code != 0), failure);
             return true;
         }, end), ct);
     }
@@ -105,47 +105,47 @@ internal sealed class TransactionCalls(BrokerQuestions brokers, string id, Produ
         var request = new EndTxnRequest { TransactionalId = id, ProducerId = producer.Id, ProducerEpoch = producer.Epoch, Committed = isCommitted };
         return TryAsync(failure, end => _coordinator.AskAsync(async broker =>
         {
-            var wasAsked = isRepeated;
+            var wasSent = isRepeated;
             isRepeated = true;
-            var response = await brokers.AskAsync<EndTxnResponse>(broker, request, end).ConfigureAwait(false);
-            if (wasAsked && isCommitted && response.ErrorCode.ToSessionError() is SessionError.ProducerFenced or SessionError.InvalidProducerEpoch
+            var response = await brokers.RequestAsync<EndTxnResponse>(broker, request, end).ConfigureAwait(false);
+            if (wasSent && isCommitted && response.ErrorCode.ToSessionError() is SessionError.ProducerFenced or SessionError.InvalidProducerEpoch
                 or SessionError.InvalidTransactionState or SessionError.TransactionAbortable or SessionError.UnknownTransactionalId)
             {
                 throw new ProducerFencedException($"Whether the transaction was committed before is not known: a response was lost, and the next one was {(ErrorCode)response.ErrorCode}.") { MayBeCommitted = true };
             }
 
-            Refusal.ThrowIf(response.ErrorCode, failure);
+            KafkaErrors.ThrowIf(response.ErrorCode, failure);
             return response.ProducerId < 0 ? null : new ProducerIdentity(response.ProducerId, response.ProducerEpoch);
         }, end), ct);
     }
 
-    private Task<bool> JoinAsync(ProducerIdentity producer, string group, CancellationToken end)
+    private Task<bool> AddToTransactionAsync(ProducerIdentity producer, string group, CancellationToken end)
     {
         var request = new AddOffsetsToTxnRequest { TransactionalId = id, ProducerId = producer.Id, ProducerEpoch = producer.Epoch, GroupId = group };
         return _coordinator.AskAsync(async broker =>
         {
-            var response = await brokers.AskAsync<AddOffsetsToTxnResponse>(broker, request, end).ConfigureAwait(false);
-            Refusal.ThrowIf(response.ErrorCode, $"Group '{group}' cannot become part of the transaction of '{id}'");
+            var response = await brokers.RequestAsync<AddOffsetsToTxnResponse>(broker, request, end).ConfigureAwait(false);
+            KafkaErrors.ThrowIf(response.ErrorCode, $"Group '{group}' cannot become part of the transaction of '{id}'");
             return true;
         }, end);
     }
 
     private Task<T> TryAsync<T>(string failure, Func<CancellationToken, Task<T>> steps, CancellationToken ct) =>
-        brokers.TryAsync(failure, steps, settings.DeliveryTimeout, ct);
+        brokers.RetryAsync(failure, steps, settings.DeliveryTimeout, ct);
 
     /// <summary>Caches the connection to a coordinator until a request fails.</summary>
     private sealed class Coordinator(Func<CancellationToken, Task<KafkaConnection>> find)
     {
         private KafkaConnection? _known;
 
-        public async Task<T> AskAsync<T>(Func<KafkaConnection, Task<T>> question, CancellationToken end)
+        public async Task<T> AskAsync<T>(Func<KafkaConnection, Task<T>> request, CancellationToken end)
         {
             var broker = _known is { Ended.IsCompleted: false } known ? known : await find(end).ConfigureAwait(false);
             try
             {
-                var answer = await question(broker).ConfigureAwait(false);
+                var response = await request(broker).ConfigureAwait(false);
                 _known = broker;
-                return answer;
+                return response;
             }
             catch (BrokerException refused) when (refused.Error is not SessionError.ConcurrentTransactions)
             {

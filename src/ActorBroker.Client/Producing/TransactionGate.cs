@@ -14,12 +14,12 @@ internal sealed class TransactionGate(
     Action<PartitionLane> pump,
     IActorRef self)
 {
-    private readonly HashSet<PartitionLane> _joined = [];
-    private readonly List<PartitionLane> _joining = [];    // not requested yet
+    private readonly HashSet<PartitionLane> _added = [];
+    private readonly List<PartitionLane> _toAdd = [];    // not requested yet
     private ProducerIdentity? _identity;
     private CloseTransaction? _closing;
     private bool _isOpen;
-    private bool _isAsking;
+    private bool _isAdding;
 
     /// <returns>The producer id.</returns>
     public long Begin(BeginTransaction begin)
@@ -34,8 +34,8 @@ internal sealed class TransactionGate(
             }
         }
 
-        _joined.Clear();
-        _joining.Clear();
+        _added.Clear();
+        _toAdd.Clear();
         _isOpen = true;
         begin.Done.TrySetResult();
         return begin.Identity.Id;
@@ -58,43 +58,43 @@ internal sealed class TransactionGate(
             return false;
         }
 
-        transactions.Reach();
-        if (link.Joins || _joined.Contains(lane))
+        transactions.MarkReachedBroker();
+        if (link.AddsPartitionsImplicitly || _added.Contains(lane))
         {
             return true;
         }
 
-        if (!_joining.Contains(lane))
+        if (!_toAdd.Contains(lane))
         {
-            _joining.Add(lane);
-            AskToJoin();
+            _toAdd.Add(lane);
+            AddPartitions();
         }
 
         return false;
     }
 
-    public void Joined(PartitionsJoined joined)
+    public void OnPartitionsAdded(PartitionsAddedToTransaction added)
     {
-        _isAsking = false;
-        CheckQuiet();
-        if (!_isOpen || joined.Identity != _identity)
+        _isAdding = false;
+        CheckDrained();
+        if (!_isOpen || added.Identity != _identity)
         {
             return;
         }
 
-        if (joined.Error is not null)
+        if (added.Error is not null)
         {
-            Fail(joined.Error);
+            Fail(added.Error);
             return;
         }
 
-        _joined.UnionWith(joined.Lanes);
-        foreach (var lane in joined.Lanes)
+        _added.UnionWith(added.Lanes);
+        foreach (var lane in added.Lanes)
         {
             pump(lane);
         }
 
-        AskToJoin();
+        AddPartitions();
     }
 
     /// <summary>Returns the fencing exception if the error means that the producer is fenced, otherwise null.</summary>
@@ -115,13 +115,13 @@ internal sealed class TransactionGate(
         _isOpen = false;
         drop(close.Why);
         _closing = close;
-        CheckQuiet();
+        CheckDrained();
     }
 
     /// <summary>Completes a pending close once no write is in flight. Without an epoch bump per transaction, a late write would join the next one.</summary>
-    public void CheckQuiet()
+    public void CheckDrained()
     {
-        if (_closing is { } closing && !_isAsking && links.All(link => link.Joins || link.Unanswered.Count == 0))
+        if (_closing is { } closing && !_isAdding && links.All(link => link.AddsPartitionsImplicitly || link.InFlight.Count == 0))
         {
             _closing = null;
             closing.Done.TrySetResult();
@@ -129,17 +129,17 @@ internal sealed class TransactionGate(
     }
 
     /// <summary>Adds all waiting partitions in one request, because a coordinator handles one at a time.</summary>
-    private void AskToJoin()
+    private void AddPartitions()
     {
-        if (_isAsking || _joining.Count == 0)
+        if (_isAdding || _toAdd.Count == 0)
         {
             return;
         }
 
-        _isAsking = true;
-        var (identity, asked) = (_identity!, _joining.ToArray());
-        _joining.Clear();
-        transactions.JoinAsync(identity, [.. asked.Select(lane => lane.Partition)]).PipeTo(
-            self, self, () => new PartitionsJoined(identity, asked, null), error => new PartitionsJoined(identity, asked, error));
+        _isAdding = true;
+        var (identity, requested) = (_identity!, _toAdd.ToArray());
+        _toAdd.Clear();
+        transactions.AddPartitionsAsync(identity, [.. requested.Select(lane => lane.Partition)]).PipeTo(
+            self, self, () => new PartitionsAddedToTransaction(identity, requested, null), error => new PartitionsAddedToTransaction(identity, requested, error));
     }
 }

@@ -34,11 +34,11 @@ internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
             var began = shared.Cluster.Clock.GetTimestamp();
             try
             {
-                await CarryAsync(sends).ConfigureAwait(false);
+                await RunTransactionAsync(sends).ConfigureAwait(false);
                 pause = TimeSpan.Zero;
-                Fit(shared.Cluster.Clock.GetElapsedTime(began));
+                AdaptBatchSize(shared.Cluster.Clock.GetElapsedTime(began));
             }
-            catch (BrokerException passing) when (passing.IsRetriable && passing is not BrokerUnavailableException { WasNeverAvailable: true })
+            catch (BrokerException retriable) when (retriable.IsRetriable && retriable is not BrokerUnavailableException { WasNeverAvailable: true })
             {
                 // The batch is redelivered, here or to its partition's new owner.
                 pause = shared.Cluster.Settings.MetadataBackoff.After(pause);
@@ -53,7 +53,7 @@ internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
     }
 
     /// <summary>Adapts the batch size, so that a transaction finishes well before its timeout.</summary>
-    private void Fit(TimeSpan took)
+    private void AdaptBatchSize(TimeSpan took)
     {
         var best = shared.Settings.TransactionTimeout / PartOfTimeout;
         var count = batches.Current.Count;
@@ -62,7 +62,7 @@ internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
             : batches.RecordsMax;
     }
 
-    private async Task CarryAsync(List<Task> sends)
+    private async Task RunTransactionAsync(List<Task> sends)
     {
         await using var transaction = await producer.BeginTransactionAsync(ct).ConfigureAwait(false);
         var made = await transform(batches.Current, ct).ConfigureAwait(false) ?? throw new InvalidOperationException("The function has returned null. For no records, it returns [].");
@@ -78,7 +78,7 @@ internal sealed class TransformLoop<TInKey, TInValue, TKey, TValue>(
         }
         catch (Exception doubt) when (doubt is not TransactionException)
         {
-            batches.AskGroup();
+            batches.SeekToCommitted();
             throw;
         }
 

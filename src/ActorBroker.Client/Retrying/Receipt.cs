@@ -21,7 +21,7 @@ internal sealed class Receipt(RawRecord record, RecordOrigin origin, int retries
 {
     private static readonly RecordFailure None = new("");
     private RecordFailure? _failure;
-    private volatile bool _isHandedBack;
+    private volatile bool _isForwarded;
 
     public RawRecord Record => record;
 
@@ -33,10 +33,10 @@ internal sealed class Receipt(RawRecord record, RecordOrigin origin, int retries
     public bool HasFailed => Volatile.Read(ref _failure) is { } failure && !ReferenceEquals(failure, None);
 
     /// <summary>Whether the broker has stored the record's retry.</summary>
-    public bool IsHandedBack
+    public bool IsForwarded
     {
-        get => _isHandedBack;
-        set => _isHandedBack = value;
+        get => _isForwarded;
+        set => _isForwarded = value;
     }
 
     /// <summary>Trusts the retry headers only in the group's own retry topic. Elsewhere they were copied from another record.</summary>

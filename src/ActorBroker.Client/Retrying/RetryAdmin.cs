@@ -16,7 +16,7 @@ public static class RetryAdmin
     private const string BatchBytes = "max.message.bytes";
 
     /// <summary>For the headers that say why a record has failed.</summary>
-    private const int RoomBytes = 64 * ByteSizes.KiB;
+    private const int HeaderRoomBytes = 64 * ByteSizes.KiB;
 
     /// <returns>Null: the group has no retries.</returns>
     public static async Task<GroupRetries?> FindRetriesAsync(this BrokerAdmin admin, string groupId, CancellationToken ct = default)
@@ -119,7 +119,7 @@ public static class RetryAdmin
 
         var configs = topics.Count == 0 ? [] : (await admin.DescribeConfigsAsync(topics, ct: ct).ConfigureAwait(false)).Values.SelectMany(each => each).ToArray();
         Dictionary<string, string> fitting = [];
-        if (Numbers(BatchBytes) is [_, ..] sizes) fitting[BatchBytes] = Text(Math.Min(sizes.Max() + RoomBytes, int.MaxValue));
+        if (Numbers(BatchBytes) is [_, ..] sizes) fitting[BatchBytes] = Text(Math.Min(sizes.Max() + HeaderRoomBytes, int.MaxValue));
         if (Numbers(Retention) is [_, ..] ages)
         {
             // Even the oldest record of a source topic can be retried for a week.

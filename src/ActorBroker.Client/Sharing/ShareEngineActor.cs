@@ -278,7 +278,7 @@ internal sealed class ShareEngineActor<TKey, TValue> : ReceiveActor, IWithTimers
     {
         if ((ErrorCode)code == ErrorCode.CorruptMessage || !(((ErrorCode)code).IsRetriable() || code < 0))
         {
-            Refusal.ThrowIf(code, $"Share group '{_options.GroupId}' cannot fetch {what}", message);
+            KafkaErrors.ThrowIf(code, $"Share group '{_options.GroupId}' cannot fetch {what}", message);
         }
     }
 

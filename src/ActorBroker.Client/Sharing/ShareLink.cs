@@ -104,9 +104,9 @@ internal sealed class ShareLink(string group, string member, IActorRef engine, A
             }
         }
 
-        foreach (var (partition, unanswered) in sent.Locks)
+        foreach (var (partition, unacknowledged) in sent.Locks)
         {
-            _locks[partition].OnResponse(unanswered, sent.IsRenewal, ErrorCode.UnknownServerError);
+            _locks[partition].OnResponse(unacknowledged, sent.IsRenewal, ErrorCode.UnknownServerError);
         }
     }
 

@@ -10,7 +10,7 @@ internal sealed class AbortedTransactions(IEnumerable<FetchResponse.AbortedTrans
     private readonly HashSet<long> _open = [];
 
     /// <summary>Whether the batch belongs to an aborted transaction. Call it for every batch, in order.</summary>
-    public bool Have(BatchView batch)
+    public bool IsAborted(BatchView batch)
     {
         while (_ahead.TryPeek(out var next) && next.FirstOffset <= batch.LastOffset.Value)
         {

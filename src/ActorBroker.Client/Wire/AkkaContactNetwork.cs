@@ -46,9 +46,9 @@ internal sealed class AkkaContactNetwork(ActorSystem system, IBrokerNetwork netw
     {
         try
         {
-            var answer = await system.ActorSelection($"{node}/user/{KafkaAddressLookup.Name}")
+            var response = await system.ActorSelection($"{node}/user/{KafkaAddressLookup.Name}")
                 .Ask<string>(KafkaAddressLookup.Name, Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
-            return BrokerAddress.Parse(answer) ?? throw new IOException($"it names \"{answer}\" as its Kafka address");
+            return BrokerAddress.Parse(response) ?? throw new IOException($"it names \"{response}\" as its Kafka address");
         }
         catch (OperationCanceledException cause)
         {

@@ -14,23 +14,23 @@ internal sealed class BrokerActor : ReceiveActor
     public BrokerActor(string address, KafkaConnection connection, ConnectionFactory connections, ContactList contacts)
     {
         (_address, _connection, _connections, _contacts) = (address, connection, connections, contacts);
-        Receive<ISessionRequest>(request => AnswerAsync(request).PipeTo(Sender, Self, reply => reply, failure => failure switch
+        Receive<ISessionRequest>(request => HandleAsync(request).PipeTo(Sender, Self, reply => reply, failure => failure switch
         {
-            ConnectionLostException lost => new OutOfReach(address, lost.Message, lost.IsHopeless),
+            ConnectionLostException lost => new BrokerUnreachable(address, lost.Message, lost.IsPermanent),
             NotSupportedException missing => new RequestRefused(SessionError.UnsupportedVersion, missing.Message),
             _ => new RequestRefused(SessionError.Unknown, $"its response is invalid: {failure.Message}"),
         }));
-        Receive<ConnectionLostException>(_ => Context.Parent.Tell(new WayEnded(address)));
+        Receive<ConnectionLostException>(_ => Context.Parent.Tell(new BrokerDisconnected(address)));
         connection.Ended.PipeTo(Self);
     }
 
     protected override void PostStop() => _connection.Dispose();
 
-    private async Task<object> AnswerAsync(ISessionRequest request)
+    private async Task<object> HandleAsync(ISessionRequest request)
     {
         if (RequestRules.GroupOf(request) is { } group && _contacts.CoordinatorOf(group) != _address)
         {
-            var (coordinator, error, reason) = await GroupAnswers.FindCoordinator(_connection, group).ConfigureAwait(false);
+            var (coordinator, error, reason) = await CoordinatorRequests.FindCoordinator(_connection, group).ConfigureAwait(false);
             if (coordinator is null)
             {
                 return new RequestRefused(error, $"group {group} has no coordinator: {reason}");
@@ -55,13 +55,13 @@ internal sealed class BrokerActor : ReceiveActor
 
     private static async Task<ISessionReply> AskAsync(KafkaConnection broker, ISessionRequest request) => request switch
     {
-        DescribeCluster m => await ClusterAnswers.Describe(broker, m).ConfigureAwait(false),
-        JoinGroup m => await GroupAnswers.Join(broker, m).ConfigureAwait(false),
-        SyncGroup m => await GroupAnswers.Sync(broker, m).ConfigureAwait(false),
-        HeartbeatGroup m => await GroupAnswers.Heartbeat(broker, m).ConfigureAwait(false),
-        ConsumerHeartbeat m => await GroupAnswers.Heartbeat(broker, m).ConfigureAwait(false),
-        LeaveGroup m => await GroupAnswers.Leave(broker, m).ConfigureAwait(false),
-        CommitGroupOffsets m => await GroupAnswers.Commit(broker, m).ConfigureAwait(false),
+        DescribeCluster m => await MetadataRequests.Describe(broker, m).ConfigureAwait(false),
+        JoinGroup m => await CoordinatorRequests.Join(broker, m).ConfigureAwait(false),
+        SyncGroup m => await CoordinatorRequests.Sync(broker, m).ConfigureAwait(false),
+        HeartbeatGroup m => await CoordinatorRequests.Heartbeat(broker, m).ConfigureAwait(false),
+        ConsumerHeartbeat m => await CoordinatorRequests.Heartbeat(broker, m).ConfigureAwait(false),
+        LeaveGroup m => await CoordinatorRequests.Leave(broker, m).ConfigureAwait(false),
+        CommitGroupOffsets m => await CoordinatorRequests.Commit(broker, m).ConfigureAwait(false),
         _ => throw new InvariantException($"{request.GetType().Name} is a request for a broker"),
     };
 }

@@ -23,7 +23,7 @@ internal sealed class BrokerVersions
     };
 
     /// <summary>The first versions that use transaction version 2 (KIP-890). They require a cluster with that feature.</summary>
-    private static readonly Dictionary<ApiKey, short> FirstThatJoins = new()
+    private static readonly Dictionary<ApiKey, short> FirstTransactionV2 = new()
     {
         [ApiKey.Produce] = 12,
         [ApiKey.EndTxn] = 5,
@@ -31,11 +31,11 @@ internal sealed class BrokerVersions
     };
 
     private readonly Dictionary<ApiKey, (short Min, short Max)> _theirs = [];
-    private bool _hasSecondTransactions;
+    private bool _hasTransactionV2;
 
     /// <summary>The versions before negotiation, which allow only ApiVersions (KIP-511).</summary>
     /// <param name="max">The ApiVersions version to try.</param>
-    public static BrokerVersions ToBegin(short max) => From(new ApiVersionsResponse { ApiKeys = [new() { ApiKey = (short)ApiKey.ApiVersions, MinVersion = 0, MaxVersion = max }] });
+    public static BrokerVersions BeforeNegotiation(short max) => From(new ApiVersionsResponse { ApiKeys = [new() { ApiKey = (short)ApiKey.ApiVersions, MinVersion = 0, MaxVersion = max }] });
 
     public static BrokerVersions From(ApiVersionsResponse response)
     {
@@ -45,12 +45,12 @@ internal sealed class BrokerVersions
             versions._theirs[(ApiKey)api.ApiKey] = (api.MinVersion, api.MaxVersion);
         }
 
-        versions._hasSecondTransactions = response.FinalizedFeatures.Exists(feature => feature is { Name: "transaction.version", MaxVersionLevel: >= 2 });
+        versions._hasTransactionV2 = response.FinalizedFeatures.Exists(feature => feature is { Name: "transaction.version", MaxVersionLevel: >= 2 });
         return versions;
     }
 
     /// <summary>Whether this API uses KIP-890: a write adds its partition to the transaction, and each transaction's end bumps the epoch.</summary>
-    public bool Joins(ApiKey key) => FirstThatJoins.TryGetValue(key, out var first) && Choose(key) >= first;
+    public bool UsesTransactionV2(ApiKey key) => FirstTransactionV2.TryGetValue(key, out var first) && Choose(key) >= first;
 
     /// <summary>The highest version that both sides speak; null when there is none.</summary>
     public short? Choose(ApiKey key)
@@ -60,7 +60,7 @@ internal sealed class BrokerVersions
             return null;
         }
 
-        var known = !_hasSecondTransactions && FirstThatJoins.TryGetValue(key, out var first) ? (short)(first - 1)
+        var known = !_hasTransactionV2 && FirstTransactionV2.TryGetValue(key, out var first) ? (short)(first - 1)
             : key == ApiKey.ListOffsets && theirs.Max >= ListOffsetsTagged ? ListOffsetsTagged
             : OurMax.GetValueOrDefault(key, ours.Max);
         var highest = Math.Min(Math.Min(theirs.Max, ours.Max), known);

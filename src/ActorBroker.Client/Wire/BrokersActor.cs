@@ -12,7 +12,7 @@ internal sealed class BrokersActor : ReceiveActor
     private readonly ConnectionFactory _connections;
     private readonly ContactList _contacts;
     private readonly TimeSpan _requestTimeout;
-    private readonly Dictionary<string, Way> _ways = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, BrokerEntry> _brokers = new(StringComparer.Ordinal);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private int _sessions;
 
@@ -23,11 +23,11 @@ internal sealed class BrokersActor : ReceiveActor
         Receive<Connected>(OnConnected);
         Receive<NotConnected>(OnNotConnected);
         Receive<SessionConnected>(OnSessionConnected);
-        Receive<WayEnded>(ended =>
+        Receive<BrokerDisconnected>(ended =>
         {
-            if (_ways.TryGetValue(ended.Address, out var way) && Sender.Equals(way.Broker))
+            if (_brokers.TryGetValue(ended.Address, out var entry) && Sender.Equals(entry.Broker))
             {
-                _ways.Remove(ended.Address);
+                _brokers.Remove(ended.Address);
             }
 
             Context.Stop(Sender);
@@ -48,47 +48,47 @@ internal sealed class BrokersActor : ReceiveActor
             return;
         }
 
-        if (!_ways.TryGetValue(message.Address, out var way))
+        if (!_brokers.TryGetValue(message.Address, out var entry))
         {
-            way = _ways[message.Address] = new Way();
+            entry = _brokers[message.Address] = new BrokerEntry();
             _connections.OpenAsync(message.Address).PipeTo(
                 Self, Self, connection => new Connected(message.Address, connection), failure => new NotConnected(message.Address, (ConnectionLostException)failure));
         }
 
-        if (way.Broker is { } broker)
+        if (entry.Broker is { } broker)
         {
             broker.Tell(message.Message, message.Sender);
         }
-        else if (way.Waiting.Count < WaitingMax)
+        else if (entry.Waiting.Count < WaitingMax)
         {
-            way.Waiting.Add(message);
+            entry.Waiting.Add(message);
         }
         else
         {
-            message.Sender.Tell(new OutOfReach(message.Address, $"{WaitingMax} requests wait for the connection", false));
+            message.Sender.Tell(new BrokerUnreachable(message.Address, $"{WaitingMax} requests wait for the connection", false));
         }
     }
 
     private void OnConnected(Connected connected)
     {
         var (address, connections, contacts, connection) = (connected.Address, _connections, _contacts, connected.Connection);
-        var way = _ways[address];
-        way.Broker = Context.ActorOf(Props.Create(() => new BrokerActor(address, connection, connections, contacts)));
-        foreach (var message in way.Waiting)
+        var entry = _brokers[address];
+        entry.Broker = Context.ActorOf(Props.Create(() => new BrokerActor(address, connection, connections, contacts)));
+        foreach (var message in entry.Waiting)
         {
-            way.Broker.Tell(message.Message, message.Sender);
+            entry.Broker.Tell(message.Message, message.Sender);
         }
 
-        way.Waiting.Clear();
+        entry.Waiting.Clear();
     }
 
     private void OnNotConnected(NotConnected failed)
     {
-        if (_ways.Remove(failed.Address, out var way))
+        if (_brokers.Remove(failed.Address, out var entry))
         {
-            foreach (var message in way.Waiting)
+            foreach (var message in entry.Waiting)
             {
-                message.Sender.Tell(new OutOfReach(failed.Address, failed.Why.Message, failed.Why.IsHopeless));
+                message.Sender.Tell(new BrokerUnreachable(failed.Address, failed.Why.Message, failed.Why.IsPermanent));
             }
         }
     }
@@ -100,7 +100,7 @@ internal sealed class BrokersActor : ReceiveActor
         failure =>
         {
             var lost = (ConnectionLostException)failure;
-            message.Sender.Tell(new OutOfReach(message.Address, lost.Message, lost.IsHopeless));
+            message.Sender.Tell(new BrokerUnreachable(message.Address, lost.Message, lost.IsPermanent));
             return new SessionConnected(message, null);
         });
 
@@ -122,12 +122,12 @@ internal sealed class BrokersActor : ReceiveActor
         {
             var (connections, address) = (_connections, connected.Request.Address);
             Func<Task<KafkaConnection>> connect = () => connections.OpenAsync(address);
-            var silenceMax = connections.ConnectTimeout;
-            Context.ActorOf(Props.Create(() => new ConsumerSessionActor(client, connection, connect, silenceMax)), $"consumer-{++_sessions}");
+            var responseTimeout = connections.ConnectTimeout;
+            Context.ActorOf(Props.Create(() => new ConsumerSessionActor(client, connection, connect, responseTimeout)), $"consumer-{++_sessions}");
         }
     }
 
-    private sealed class Way
+    private sealed class BrokerEntry
     {
         public IActorRef? Broker { get; set; }
 
@@ -142,4 +142,4 @@ internal sealed class BrokersActor : ReceiveActor
 }
 
 /// <summary>From a broker's actor to its parent: the connection has closed, so the next message needs a new one.</summary>
-internal sealed record WayEnded(string Address);
+internal sealed record BrokerDisconnected(string Address);

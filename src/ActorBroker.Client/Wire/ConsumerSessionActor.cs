@@ -20,20 +20,20 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
 
     private readonly IActorRef _client;
     private readonly Func<Task<KafkaConnection>> _connect;
-    private readonly TimeSpan _silenceMax;
+    private readonly TimeSpan _responseTimeout;
     private readonly IActorRef _self = Context.Self;
-    private readonly Dictionary<int, Reading> _streams = [];
+    private readonly Dictionary<int, FetchStream> _streams = [];
     private readonly Lane[] _lanes;
     private bool _isConnecting;
     private bool _isFetchDue;
     private long _reads;
 
     /// <param name="connect">Makes another connection to the same broker.</param>
-    /// <param name="silenceMax">The session ends when a response is this late. A hung broker keeps its connections open although it has lost its leaderships.</param>
-    public ConsumerSessionActor(IActorRef client, KafkaConnection connection, Func<Task<KafkaConnection>> connect, TimeSpan silenceMax)
+    /// <param name="responseTimeout">The session ends when a response is this late. A hung broker keeps its connections open although it has lost its leaderships.</param>
+    public ConsumerSessionActor(IActorRef client, KafkaConnection connection, Func<Task<KafkaConnection>> connect, TimeSpan responseTimeout)
     {
-        (_client, _connect, _lanes, _silenceMax) = (client, connect, [new Lane { Connection = connection }, new Lane()], silenceMax);
-        Receive<SilenceTick>(_ => OnSilenceTick());
+        (_client, _connect, _lanes, _responseTimeout) = (client, connect, [new Lane { Connection = connection }, new Lane()], responseTimeout);
+        Receive<TimeoutTick>(_ => OnTimeoutTick());
         Receive<OpenStream>(OnOpen);
         Receive<GrantCredit>(OnGrant);
         Receive<CloseStream>(close => _streams.Remove(close.Stream));
@@ -51,7 +51,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
 
     private static TimeSpan Now => Context.System.Scheduler.MonotonicClock;
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(SilenceTick), SilenceTick.Instance, _silenceMax / 4);
+    protected override void PreStart() => Timers.StartPeriodicTimer(nameof(TimeoutTick), TimeoutTick.Instance, _responseTimeout / 4);
 
     protected override void PostStop()
     {
@@ -63,7 +63,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
 
     private void OnOpen(OpenStream open)
     {
-        _streams.Add(open.Stream, new Reading(open));
+        _streams.Add(open.Stream, new FetchStream(open));
         FetchSoon();
     }
 
@@ -89,7 +89,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
     private void OnFetchTick()
     {
         _isFetchDue = false;
-        Reading[] ready = [.. _streams.Values.Where(stream => stream is { Credit: > 0, IsAsked: false })];
+        FetchStream[] ready = [.. _streams.Values.Where(stream => stream is { Credit: > 0, IsFetching: false })];
         if (ready.Length == 0)
         {
             return;
@@ -119,20 +119,20 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         FetchSoon();
     }
 
-    private void Fetch(Lane lane, Reading[] streams, bool isShort)
+    private void Fetch(Lane lane, FetchStream[] streams, bool isShort)
     {
         var request = new FetchRequest { MaxWaitMs = isShort ? ShortWaitMs : FetchWaitMs, MinBytes = 1, MaxBytes = FetchBytesMax, IsolationLevel = (sbyte)streams[0].IsolationLevel };
-        var asked = new Dictionary<TopicPartition, Reading>(streams.Length);
+        var requested = new Dictionary<TopicPartition, FetchStream>(streams.Length);
 
         // A broker serves partitions in request order, and only the first may exceed its limit, so they take turns (KIP-74).
         foreach (var stream in streams.OrderBy(stream => stream.LastRead))
         {
-            if (!asked.TryAdd(stream.Partition, stream))
+            if (!requested.TryAdd(stream.Partition, stream))
             {
                 continue;    // a duplicate stream of the same partition, which is being closed
             }
 
-            stream.IsAsked = true;
+            stream.IsFetching = true;
             var topic = request.Topics.LastOrDefault();
             if (topic is null || topic.Topic != stream.Partition.Topic)
             {
@@ -155,7 +155,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         {
             if (failure is not ConnectionLostException)
             {
-                self.Tell(new Fetched(lane, asked, (FetchResponse?)response, failure), ActorRefs.NoSender);
+                self.Tell(new Fetched(lane, requested, (FetchResponse?)response, failure), ActorRefs.NoSender);
             }
         });
     }
@@ -170,18 +170,18 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         }
 
         fetched.Lane.Throttle = TimeSpan.FromMilliseconds(Math.Max(0, response.ThrottleTimeMs));    // the broker may delay the next fetch by this much
-        foreach (var stream in fetched.Asked.Values)
+        foreach (var stream in fetched.Requested.Values)
         {
-            (stream.IsAsked, stream.IsIdle) = (false, true);
+            (stream.IsFetching, stream.IsIdle) = (false, true);
         }
 
         foreach (var topic in response.Responses)
         {
-            foreach (var answer in topic.Partitions)
+            foreach (var reply in topic.Partitions)
             {
-                if (fetched.Asked.TryGetValue(new TopicPartition(topic.Topic, answer.PartitionIndex), out var stream) && _streams.ContainsKey(stream.Number))
+                if (fetched.Requested.TryGetValue(new TopicPartition(topic.Topic, reply.PartitionIndex), out var stream) && _streams.ContainsKey(stream.Number))
                 {
-                    Take(stream, answer);
+                    Take(stream, reply);
                 }
             }
         }
@@ -189,27 +189,27 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         FetchSoon();
     }
 
-    private void Take(Reading stream, FetchResponse.PartitionData answer)
+    private void Take(FetchStream stream, FetchResponse.PartitionData response)
     {
-        var (highWatermark, logStart) = (new Offset(answer.HighWatermark), new Offset(answer.LogStartOffset));
-        if (answer.ErrorCode != 0)
+        var (highWatermark, logStart) = (new Offset(response.HighWatermark), new Offset(response.LogStartOffset));
+        if (response.ErrorCode != 0)
         {
             _streams.Remove(stream.Number);
-            var reason = Refusal.Explain(answer.ErrorCode, (ErrorCode)answer.ErrorCode == ErrorCode.CorruptMessage
+            var reason = KafkaErrors.Explain(response.ErrorCode, (ErrorCode)response.ErrorCode == ErrorCode.CorruptMessage
                 ? $"the stored records at offset {stream.Next} are missing or damaged; see the log of the partition's leader"
                 : null);
-            _client.Tell(new StreamEnded(stream.Number, answer.ErrorCode.ToSessionError(), highWatermark, logStart, reason), Self);
+            _client.Tell(new StreamEnded(stream.Number, response.ErrorCode.ToSessionError(), highWatermark, logStart, reason), Self);
             return;
         }
 
-        var batches = WholeBatches(answer.Records ?? default, out var next);
+        var batches = WholeBatches(response.Records ?? default, out var next);
         stream.IsIdle = batches.Length == 0;
         stream.LastRead = stream.IsIdle ? stream.LastRead : ++_reads;
         if (batches.Length > 0 || highWatermark != stream.HighWatermark)
         {
             stream.Credit -= batches.Length;
             (stream.Next, stream.HighWatermark) = (next ?? stream.Next, highWatermark);
-            _client.Tell(new BatchesRead(stream.Number, highWatermark, logStart, batches) { Aborted = answer.AbortedTransactions ?? [] }, Self);
+            _client.Tell(new BatchesRead(stream.Number, highWatermark, logStart, batches) { Aborted = response.AbortedTransactions ?? [] }, Self);
         }
     }
 
@@ -229,11 +229,11 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         return next is null ? records : records[..at];
     }
 
-    private void OnSilenceTick()
+    private void OnTimeoutTick()
     {
-        if (Array.Exists(_lanes, lane => lane.IsBusy && lane.DueAt + _silenceMax <= Now))
+        if (Array.Exists(_lanes, lane => lane.IsBusy && lane.DueAt + _responseTimeout <= Now))
         {
-            End($"a fetch got no response within {_silenceMax}");
+            End($"a fetch got no response within {_responseTimeout}");
         }
     }
 
@@ -244,7 +244,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>One stream and its fetch position.</summary>
-    private sealed class Reading(OpenStream open)
+    private sealed class FetchStream(OpenStream open)
     {
         public int Number => open.Stream;
 
@@ -267,7 +267,7 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         public bool IsIdle { get; set; }
 
         /// <summary>Whether a fetch for it is in flight.</summary>
-        public bool IsAsked { get; set; }
+        public bool IsFetching { get; set; }
     }
 
     private sealed class Lane
@@ -286,11 +286,11 @@ internal sealed class ConsumerSessionActor : ReceiveActor, IWithTimers
         public TimeSpan Throttle { get; set; }
     }
 
-    private sealed record Fetched(Lane Lane, Dictionary<TopicPartition, Reading> Asked, FetchResponse? Response, Exception? Failure) : IDeadLetterSuppression;
+    private sealed record Fetched(Lane Lane, Dictionary<TopicPartition, FetchStream> Requested, FetchResponse? Response, Exception? Failure) : IDeadLetterSuppression;
 
-    private sealed record SilenceTick : IDeadLetterSuppression
+    private sealed record TimeoutTick : IDeadLetterSuppression
     {
-        public static readonly SilenceTick Instance = new();
+        public static readonly TimeoutTick Instance = new();
     }
 
     private sealed record FetchTick : IDeadLetterSuppression

@@ -12,7 +12,7 @@ internal sealed class ContactList(ImmutableArray<string> contactPoints)
 
     private readonly ConcurrentDictionary<string, string> _coordinators = new(StringComparer.Ordinal);
     private volatile string? _lastGood;
-    private volatile string? _doubtful;
+    private volatile string? _suspect;
 
     /// <summary>Addresses, each once; at least one.</summary>
     /// <param name="group">The group that the request is about; null: none.</param>
@@ -20,9 +20,9 @@ internal sealed class ContactList(ImmutableArray<string> contactPoints)
     {
         var all = nodes.OrderBy(node => node.Id.Value).Select(node => node.Address)
             .Concat(contactPoints).Distinct(StringComparer.Ordinal).ToList();
-        if (_doubtful is { } doubtful && all.Remove(doubtful))
+        if (_suspect is { } suspect && all.Remove(suspect))
         {
-            all.Add(doubtful);
+            all.Add(suspect);
         }
 
         var first = group is null ? null : _coordinators.GetValueOrDefault(group);
@@ -41,9 +41,9 @@ internal sealed class ContactList(ImmutableArray<string> contactPoints)
     public void Remember(string address) => _lastGood = address;
 
     /// <summary>Moves a node to the end, because it is unresponsive or its metadata is stale.</summary>
-    public void Doubt(string address)
+    public void Deprioritize(string address)
     {
-        _doubtful = address;
+        _suspect = address;
         if (_lastGood == address)
         {
             _lastGood = null;

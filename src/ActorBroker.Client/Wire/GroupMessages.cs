@@ -35,7 +35,7 @@ internal sealed record GroupAssignment(string MemberId, ReadOnlyMemory<byte> Ass
 /// <summary>Reply: this member's assignment, in Kafka's consumer protocol.</summary>
 internal sealed record GroupSynced(SessionError Error, string ProtocolName, ReadOnlyMemory<byte> Assignment) : ISessionReply;
 
-/// <summary>Request: a KIP-848 heartbeat, always with the member's full state. The reply is <see cref="ConsumerHeartbeatAnswered"/>.</summary>
+/// <summary>Request: a KIP-848 heartbeat, always with the member's full state. The reply is <see cref="ConsumerHeartbeatReply"/>.</summary>
 /// <param name="Epoch">The member epoch: 0 to join, −1 to leave, −2 for a static member that leaves temporarily.</param>
 /// <param name="Assignor">Null for the broker's default.</param>
 /// <param name="Owned">The partitions that the member owns.</param>
@@ -54,7 +54,7 @@ internal sealed record ConsumerHeartbeat(
 /// <param name="Message">The broker's error message, or empty.</param>
 /// <param name="Interval">Until the next heartbeat.</param>
 /// <param name="Assigned">Null if unchanged.</param>
-internal sealed record ConsumerHeartbeatAnswered(
+internal sealed record ConsumerHeartbeatReply(
     SessionError Error, string Message, int Epoch, TimeSpan Interval, ImmutableArray<(Guid TopicId, int Partition)>? Assigned) : ISessionReply
 {
     /// <summary>Completes when the connection that carried the heartbeat closes; null if unknown.</summary>

@@ -17,7 +17,7 @@ internal sealed class KafkaConnection : IDisposable
     public const string Starting = "it has closed the connection at the first request: it is starting, or requires authentication (security.protocol)";
 
     /// <summary>Failure reason: closed before any response, as a TLS listener does with a plaintext client.</summary>
-    public const string Wordless = "it has closed the connection without a response";
+    public const string ClosedWithoutResponse = "it has closed the connection without a response";
 
     /// <summary>Failure reason: closed after it had served requests.</summary>
     public const string Closed = "it has closed the connection";
@@ -31,16 +31,16 @@ internal sealed class KafkaConnection : IDisposable
     private const int ReceiveBytes = 4 * ByteSizes.KiB;
 
     /// <summary>The first request of a connection, to which every broker responds at once.</summary>
-    public static readonly ApiVersionsRequest Greeting = new() { ClientSoftwareName = "actorbroker", ClientSoftwareVersion = "1.0" };
+    public static readonly ApiVersionsRequest VersionsRequest = new() { ClientSoftwareName = "actorbroker", ClientSoftwareVersion = "1.0" };
 
     private readonly IBrokerSocket _socket;
     private readonly string _clientId;
-    private readonly Channel<PendingAnswer> _toWrite = Channel.CreateUnbounded<PendingAnswer>(new UnboundedChannelOptions { SingleReader = true });
-    private readonly ConcurrentQueue<PendingAnswer> _unanswered = new();
+    private readonly Channel<InFlightRequest> _toWrite = Channel.CreateUnbounded<InFlightRequest>(new UnboundedChannelOptions { SingleReader = true });
+    private readonly ConcurrentQueue<InFlightRequest> _inFlight = new();
     private readonly TaskCompletionSource<ConnectionLostException> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private BrokerVersions _versions = BrokerVersions.ToBegin(3);
+    private BrokerVersions _versions = BrokerVersions.BeforeNegotiation(3);
     private int _lastCorrelationId;
-    private bool _hasAgreed;
+    private bool _hasNegotiated;
     private bool _hasServed;    // a request after ApiVersions has had its response
 
     private KafkaConnection(IBrokerSocket socket, BrokerAddress address, string clientId) => (_socket, Address, _clientId) = (socket, address, clientId);
@@ -76,10 +76,10 @@ internal sealed class KafkaConnection : IDisposable
                 security.UsesTls ? await TlsSocket.OpenAsync(socket, address.Host, security, cancellationToken).ConfigureAwait(false) : socket, address, clientId);
             _ = connection.WriteAsync();
             _ = connection.ReadAsync();
-            await connection.AgreeAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            await connection.NegotiateVersionsAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
             if (security.Mechanism is not null)
             {
-                await ClientLogin.RunAsync(request => connection.AskAsync<IResponse>(request), security, cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
+                await SaslClient.RunAsync(request => connection.RequestAsync<IResponse>(request), security, cancellationToken).WaitAsync(cancellationToken).ConfigureAwait(false);
             }
 
             return connection;
@@ -93,22 +93,22 @@ internal sealed class KafkaConnection : IDisposable
 
                 // Cancellation may dispose the socket, and so surface as another exception.
                 _ when cause is OperationCanceledException || cancellationToken.IsCancellationRequested =>
-                    new ConnectionLostException(socket is null ? "no response" : $"{HandshakeTimedOut}: {AskOfSilence(security)}", cause: cause),
+                    new ConnectionLostException(socket is null ? "no response" : $"{HandshakeTimedOut}: {NoResponseHint(security)}", cause: cause),
                 _ => new ConnectionLostException(cause.Message, cause: cause),
             };
         }
     }
 
     /// <summary>A hint for the error message about an address that has never responded.</summary>
-    public static string AskOfSilence(ClientSecurity security) => $"is it a Kafka broker, with{(security.UsesTls ? "" : "out")} TLS?";
+    public static string NoResponseHint(ClientSecurity security) => $"is it a Kafka broker, with{(security.UsesTls ? "" : "out")} TLS?";
 
     /// <summary>Sends a request.</summary>
     /// <param name="done">Called once on a connection thread, with the response or the failure. It must not block.</param>
-    /// <param name="hasAnswer">False for Produce with acks=0.</param>
+    /// <param name="hasResponse">False for Produce with acks=0.</param>
     /// <param name="clientId">Null for the connection's client ID.</param>
-    public void Send(IRequest request, Action<IResponse?, Exception?> done, bool hasAnswer = true, string? clientId = null)
+    public void Send(IRequest request, Action<IResponse?, Exception?> done, bool hasResponse = true, string? clientId = null)
     {
-        var pending = new PendingAnswer(request, hasAnswer, done) { ClientId = clientId ?? _clientId };
+        var pending = new InFlightRequest(request, hasResponse, done) { ClientId = clientId ?? _clientId };
         if (!_toWrite.Writer.TryWrite(pending))
         {
             pending.Fail(_ended.Task.Result);
@@ -118,33 +118,33 @@ internal sealed class KafkaConnection : IDisposable
     /// <param name="clientId">Null for the connection's client ID.</param>
     /// <exception cref="ConnectionLostException">The connection closed before the response.</exception>
     /// <exception cref="NotSupportedException">The broker does not serve this API.</exception>
-    public Task<T> AskAsync<T>(IRequest request, string? clientId = null)
+    public Task<T> RequestAsync<T>(IRequest request, string? clientId = null)
         where T : IResponse
     {
-        var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var reply = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         Send(request, (response, failure) =>
         {
             if (failure is null)
             {
-                answer.TrySetResult((T)response!);
+                reply.TrySetResult((T)response!);
             }
             else
             {
-                answer.TrySetException(failure);
+                reply.TrySetException(failure);
             }
         }, clientId: clientId);
-        return answer.Task;
+        return reply.Task;
     }
 
     public void Dispose() => End(new ConnectionLostException("the client has closed the connection"));
 
-    private async Task AgreeAsync()
+    private async Task NegotiateVersionsAsync()
     {
-        var response = await AskAsync<ApiVersionsResponse>(Greeting).ConfigureAwait(false);
+        var response = await RequestAsync<ApiVersionsResponse>(VersionsRequest).ConfigureAwait(false);
         if ((ErrorCode)response.ErrorCode == ErrorCode.UnsupportedVersion)
         {
-            Volatile.Write(ref _versions, BrokerVersions.ToBegin(0));
-            response = await AskAsync<ApiVersionsResponse>(Greeting).ConfigureAwait(false);
+            Volatile.Write(ref _versions, BrokerVersions.BeforeNegotiation(0));
+            response = await RequestAsync<ApiVersionsResponse>(VersionsRequest).ConfigureAwait(false);
         }
 
         if (response.ErrorCode != 0)
@@ -153,7 +153,7 @@ internal sealed class KafkaConnection : IDisposable
         }
 
         Volatile.Write(ref _versions, BrokerVersions.From(response));
-        Volatile.Write(ref _hasAgreed, true);
+        Volatile.Write(ref _hasNegotiated, true);
     }
 
     /// <summary>The write loop: encodes and sends the queued requests, several per socket write.</summary>
@@ -161,7 +161,7 @@ internal sealed class KafkaConnection : IDisposable
     {
         List<WireWriter> frames = [];
         List<ReadOnlyMemory<byte>> segments = [];
-        List<PendingAnswer> silent = [];
+        List<InFlightRequest> withoutResponse = [];
         try
         {
             while (await _toWrite.Reader.WaitToReadAsync().ConfigureAwait(false))
@@ -170,7 +170,7 @@ internal sealed class KafkaConnection : IDisposable
                 {
                     if (Encode(pending) is { } frame)
                     {
-                        (pending.HasAnswer ? (Action<PendingAnswer>)_unanswered.Enqueue : silent.Add)(pending);
+                        (pending.HasResponse ? (Action<InFlightRequest>)_inFlight.Enqueue : withoutResponse.Add)(pending);
                         frames.Add(frame);
                         frame.AddTo(segments);
                         bytes += frame.Length;
@@ -183,21 +183,21 @@ internal sealed class KafkaConnection : IDisposable
                 }
 
                 frames.ForEach(frame => frame.Dispose());
-                silent.ForEach(pending => pending.Written());
+                withoutResponse.ForEach(pending => pending.Written());
                 frames.Clear();
                 segments.Clear();
-                silent.Clear();
+                withoutResponse.Clear();
             }
         }
         catch (IOException cause)
         {
             var why = Lost(cause);
-            silent.ForEach(pending => pending.Fail(why));
+            withoutResponse.ForEach(pending => pending.Fail(why));
             End(why);
         }
 
         // Fail the requests that were written or queued while the connection was closing.
-        FailUnanswered();
+        FailInFlight();
         while (_toWrite.Reader.TryRead(out var pending))
         {
             pending.Fail(_ended.Task.Result);
@@ -205,7 +205,7 @@ internal sealed class KafkaConnection : IDisposable
     }
 
     /// <returns>Null if the broker lacks the API. The request has then been failed.</returns>
-    private WireWriter? Encode(PendingAnswer pending)
+    private WireWriter? Encode(InFlightRequest pending)
     {
         if (Volatile.Read(ref _versions).Choose(pending.Request.Api) is not { } version)
         {
@@ -237,15 +237,15 @@ internal sealed class KafkaConnection : IDisposable
                 var length = LengthAt(buffer.AsSpan(start));
                 start += FrameReader.LengthBytes;
                 var frame = (ResponseBuffer?.Invoke(length) ?? GC.AllocateUninitializedArray<byte>(length)).AsMemory(0, length);
-                var there = Math.Min(end - start, length);
-                buffer.AsSpan(start, there).CopyTo(frame.Span);
-                start += there;
-                while (there < length)
+                var received = Math.Min(end - start, length);
+                buffer.AsSpan(start, received).CopyTo(frame.Span);
+                start += received;
+                while (received < length)
                 {
-                    there += await ReceiveAsync(frame[there..]).ConfigureAwait(false);
+                    received += await ReceiveAsync(frame[received..]).ConfigureAwait(false);
                 }
 
-                Answer(frame);
+                CompleteNext(frame);
             }
         }
         catch (IOException cause)
@@ -257,23 +257,23 @@ internal sealed class KafkaConnection : IDisposable
     private int LengthAt(ReadOnlySpan<byte> bytes)
     {
         var length = BinaryPrimitives.ReadInt32BigEndian(bytes);
-        return length >= sizeof(int) && length <= (Volatile.Read(ref _hasAgreed) ? FrameBytesMax : FirstFrameBytesMax)
+        return length >= sizeof(int) && length <= (Volatile.Read(ref _hasNegotiated) ? FrameBytesMax : FirstFrameBytesMax)
             ? length
-            : throw new InvalidAnswerException($"its response claims {length} bytes: is it a Kafka listener? A client without TLS (security.protocol) needs one without TLS");
+            : throw new InvalidResponseException($"its response claims {length} bytes: is it a Kafka listener? A client without TLS (security.protocol) needs one without TLS");
     }
 
-    private void Answer(ReadOnlyMemory<byte> frame)
+    private void CompleteNext(ReadOnlyMemory<byte> frame)
     {
-        if (!_unanswered.TryDequeue(out var pending))
+        if (!_inFlight.TryDequeue(out var pending))
         {
-            throw new InvalidAnswerException("it sent an unexpected response");
+            throw new InvalidResponseException("it sent an unexpected response");
         }
 
-        _hasServed |= Volatile.Read(ref _hasAgreed);
+        _hasServed |= Volatile.Read(ref _hasNegotiated);
         if (pending.Complete(frame) is { } wrong)
         {
             pending.Fail(new ConnectionLostException(wrong));
-            throw new InvalidAnswerException(wrong);
+            throw new InvalidResponseException(wrong);
         }
     }
 
@@ -286,15 +286,15 @@ internal sealed class KafkaConnection : IDisposable
     /// <summary>Translates an I/O error into a reason that the user can act on.</summary>
     private ConnectionLostException Lost(IOException cause)
     {
-        var hasAgreed = Volatile.Read(ref _hasAgreed);
+        var hasNegotiated = Volatile.Read(ref _hasNegotiated);
         // A peer that closes with unread data resets the connection.
         var isClosed = cause is ClosedException || cause.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.Shutdown };
         var reason = !isClosed ? cause.Message
-            : !hasAgreed ? $"{Wordless}: does it want {(_socket is TlsSocket ? "a client certificate that it trusts" : "TLS")}, "
+            : !hasNegotiated ? $"{ClosedWithoutResponse}: does it want {(_socket is TlsSocket ? "a client certificate that it trusts" : "TLS")}, "
                 + "or do connections from here come faster than a quota allows (connection_creation_rate)?"
             : Volatile.Read(ref _hasServed) ? Closed
             : Starting;
-        return new ConnectionLostException(reason, isHopeless: cause is InvalidAnswerException && !hasAgreed, cause);
+        return new ConnectionLostException(reason, isPermanent: cause is InvalidResponseException && !hasNegotiated, cause);
     }
 
     private void End(ConnectionLostException why)
@@ -306,12 +306,12 @@ internal sealed class KafkaConnection : IDisposable
 
         _toWrite.Writer.TryComplete();
         _socket.Dispose();
-        FailUnanswered();
+        FailInFlight();
     }
 
-    private void FailUnanswered()
+    private void FailInFlight()
     {
-        while (_unanswered.TryDequeue(out var pending))
+        while (_inFlight.TryDequeue(out var pending))
         {
             pending.Fail(_ended.Task.Result);
         }
@@ -320,5 +320,5 @@ internal sealed class KafkaConnection : IDisposable
     private sealed class ClosedException : IOException;
 
     /// <summary>The broker's bytes violate the protocol.</summary>
-    private sealed class InvalidAnswerException(string message) : IOException(message);
+    private sealed class InvalidResponseException(string message) : IOException(message);
 }

@@ -20,7 +20,7 @@ internal sealed record OpenProducer(bool IsIdempotent, long ProducerId, short Pr
 internal sealed record ProducerOpened(long ProducerId, short ProducerEpoch, int CreditBytes, int CreditBatches) : ISessionReply
 {
     /// <summary>Whether a write adds its partition to the transaction implicitly (KIP-890), without AddPartitionsToTxn.</summary>
-    public bool Joins { get; init; }
+    public bool AddsPartitionsImplicitly { get; init; }
 }
 
 /// <summary>To a producer's session: append one record batch. Answered by <see cref="BatchStored"/> or <see cref="BatchRefused"/>.

@@ -24,7 +24,7 @@ internal sealed class ProducerSessionActor : ReceiveActor
     private readonly List<StoreBatch> _staged = [];
     private readonly IActorRef _self = Context.Self;
     private bool _isSendDue;
-    private bool _hasSentSilently;
+    private bool _hasSentWithoutAcks;
 
     public ProducerSessionActor(IActorRef client, KafkaConnection connection, OpenProducer request, TimeSpan timeout)
     {
@@ -39,22 +39,22 @@ internal sealed class ProducerSessionActor : ReceiveActor
         connection.Ended.PipeTo(Self);
         if (request is { IsIdempotent: true, ProducerId: < 0 })
         {
-            connection.AskAsync<InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = _timeoutMs })
+            connection.RequestAsync<InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = _timeoutMs })
                 .PipeTo(Self, Self, Opened, failure => new RequestRefused(SessionError.None, $"no producer id: {failure.Message}"));
         }
         else
         {
-            var joins = connection.Versions.Joins(ApiKey.Produce);
-            client.Tell(new ProducerOpened(request.ProducerId, request.ProducerEpoch, CreditBytes, CreditBatches) { Joins = joins }, Self);
+            var joins = connection.Versions.UsesTransactionV2(ApiKey.Produce);
+            client.Tell(new ProducerOpened(request.ProducerId, request.ProducerEpoch, CreditBytes, CreditBatches) { AddsPartitionsImplicitly = joins }, Self);
         }
     }
 
     /// <summary>After acks=0 writes, makes one round trip before closing. Responses are in order, so it proves that the broker has read all batches.</summary>
     protected override void PostStop()
     {
-        if (_hasSentSilently)
+        if (_hasSentWithoutAcks)
         {
-            _connection.Send(KafkaConnection.Greeting, (_, _) => _connection.Dispose());
+            _connection.Send(KafkaConnection.VersionsRequest, (_, _) => _connection.Dispose());
         }
         else
         {
@@ -122,7 +122,7 @@ internal sealed class ProducerSessionActor : ReceiveActor
         }
 
         var (client, self) = (_client, _self);
-        _hasSentSilently |= acks == 0;
+        _hasSentWithoutAcks |= acks == 0;
         _connection.Send(request, (response, failure) =>
         {
             if (failure is NotSupportedException)
@@ -131,13 +131,13 @@ internal sealed class ProducerSessionActor : ReceiveActor
             }
             else if (failure is null)
             {
-                Answer(client, self, parts, response as ProduceResponse);
+                Reply(client, self, parts, response as ProduceResponse);
             }
-        }, hasAnswer: acks != 0);    // after a lost connection, the session's end fails these batches
+        }, hasResponse: acks != 0);    // after a lost connection, the session's end fails these batches
     }
 
     /// <param name="response">Null with acks=0.</param>
-    private static void Answer(IActorRef client, IActorRef self, Dictionary<TopicPartition, StoreBatch> parts, ProduceResponse? response)
+    private static void Reply(IActorRef client, IActorRef self, Dictionary<TopicPartition, StoreBatch> parts, ProduceResponse? response)
     {
         if (response is null)
         {
@@ -151,16 +151,16 @@ internal sealed class ProducerSessionActor : ReceiveActor
 
         foreach (var topic in response.Responses)
         {
-            foreach (var answer in topic.PartitionResponses)
+            foreach (var result in topic.PartitionResponses)
             {
-                if (!parts.Remove(new TopicPartition(topic.Name, answer.Index), out var batch))
+                if (!parts.Remove(new TopicPartition(topic.Name, result.Index), out var batch))
                 {
                     continue;
                 }
 
-                object reply = (ErrorCode)answer.ErrorCode is ErrorCode.None or ErrorCode.DuplicateSequenceNumber
-                    ? new BatchStored(batch.Number, new Offset(answer.BaseOffset), answer.LogAppendTimeMs, new Offset(answer.LogStartOffset))
-                    : new BatchRefused(batch.Number, answer.ErrorCode.ToSessionError(), Refusal.Explain(answer.ErrorCode, answer.ErrorMessage));
+                object reply = (ErrorCode)result.ErrorCode is ErrorCode.None or ErrorCode.DuplicateSequenceNumber
+                    ? new BatchStored(batch.Number, new Offset(result.BaseOffset), result.LogAppendTimeMs, new Offset(result.LogStartOffset))
+                    : new BatchRefused(batch.Number, result.ErrorCode.ToSessionError(), KafkaErrors.Explain(result.ErrorCode, result.ErrorMessage));
                 client.Tell(reply, self);
             }
         }
@@ -176,9 +176,9 @@ internal sealed class ProducerSessionActor : ReceiveActor
         }
     }
 
-    private void End(object lastWord)
+    private void End(object lastMessage)
     {
-        _client.Tell(lastWord, Self);
+        _client.Tell(lastMessage, Self);
         Context.Stop(Self);
     }
 

@@ -24,13 +24,13 @@ internal static class RequestRules
         GroupJoined joined => joined.Error,
         GroupSynced synced => synced.Error,
         GroupReply done => done.Error,
-        ConsumerHeartbeatAnswered answered => answered.Error,
+        ConsumerHeartbeatReply heartbeat => heartbeat.Error,
         GroupOffsetsCommitted { Outcomes: [var first, ..] } => first,   // all depend on the same coordinator
         _ => SessionError.None,
     };
 
     /// <summary>Whether the error is unrelated to the request's content, so that the same request may be retried.</summary>
-    public static bool IsTriedAgain(SessionError error) => error
+    public static bool IsRetriable(SessionError error) => error
         is SessionError.Overloaded or SessionError.ShuttingDown or SessionError.TimedOut
         or SessionError.CoordinatorLoading or SessionError.CoordinatorNotAvailable or SessionError.NotCoordinator
         or SessionError.NotLeader or SessionError.LeaderNotAvailable;

@@ -19,17 +19,17 @@ public sealed class ClientSetup(IBrokerNetwork? network = null, TimeProvider? cl
 
     /// <summary>The same setup, on whose network contact points may be Akka addresses.</summary>
     internal ClientSetup WithAkkaContactPoints(ActorSystem system) =>
-        new(new AkkaContactNetwork(system, Network), Clock) { Security = Security, WayTo = WayTo, NewId = NewId };
+        new(new AkkaContactNetwork(system, Network), Clock) { Security = Security, RouteTo = RouteTo, NewId = NewId };
 
     /// <summary>For tests: replaces the recipient of the client's messages for an address.</summary>
-    internal Func<ActorSystem, string, ICanTell>? WayTo { get; init; }
+    internal Func<ActorSystem, string, ICanTell>? RouteTo { get; init; }
 
     /// <summary>Generates globally unique IDs.</summary>
     internal Func<Guid> NewId { get; init; } = Guid.NewGuid;
 }
 
-/// <summary>The recipient of messages for one broker. An undeliverable message gets an <see cref="OutOfReach"/> reply.</summary>
-internal sealed class WayToBroker(IActorRef brokers, string address) : ICanTell
+/// <summary>The recipient of messages for one broker. An undeliverable message gets an <see cref="BrokerUnreachable"/> reply.</summary>
+internal sealed class BrokerRoute(IActorRef brokers, string address) : ICanTell
 {
     public void Tell(object message, IActorRef sender) => brokers.Tell(new ForBroker(address, message, sender), ActorRefs.NoSender);
 }
@@ -39,6 +39,6 @@ internal sealed record ForBroker(string Address, object Message, IActorRef Sende
 
 /// <summary>Reply: the message did not reach the broker, or its response was lost.</summary>
 /// <param name="Reason">The failure, without the address.</param>
-/// <param name="IsHopeless">See <see cref="ConnectionLostException.IsHopeless"/>.</param>
+/// <param name="IsPermanent">See <see cref="ConnectionLostException.IsPermanent"/>.</param>
 /// <remarks>There is one reply per message, so the last may arrive after the sender has stopped.</remarks>
-internal sealed record OutOfReach(string Address, string Reason, bool IsHopeless) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+internal sealed record BrokerUnreachable(string Address, string Reason, bool IsPermanent) : INoSerializationVerificationNeeded, IDeadLetterSuppression;

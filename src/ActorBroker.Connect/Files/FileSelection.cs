@@ -3,14 +3,14 @@ using System.Text.RegularExpressions;
 
 namespace ActorBroker.Connect.Files;
 
-/// <param name="IsWanted">Whether the settings select the name. Other files are read only if a selected file was renamed to them.</param>
+/// <param name="IsSelected">Whether the settings select the name. Other files are read only if a selected file was renamed to them.</param>
 /// <param name="IsRotated">Whether the writer has moved on to a newer file.</param>
-internal sealed record ListedFile(string Path, long Length, DateTime Written, bool IsWanted, bool IsRotated);
+internal sealed record ListedFile(string Path, long Length, DateTime Written, bool IsSelected, bool IsRotated);
 
 /// <summary>Lists the files that the settings select.</summary>
 internal sealed partial class FileSelection(ConnectorSettings settings)
 {
-    private static readonly string[] NoText = [".gz", ".bz2", ".xz", ".zst", ".zip", ".tmp", ".part", ".xlsx", ".xls", ".ods"];
+    private static readonly string[] IgnoredExtensions = [".gz", ".bz2", ".xz", ".zst", ".zip", ".tmp", ".part", ".xlsx", ".xls", ".ods"];
     private readonly string _from = settings.AllowedPath(settings.Text("from", "a file, a folder, or a pattern like logs/*.log"));
     private readonly string _format = settings.Choice("format", "auto", "csv", "jsonl", "lines");
 
@@ -34,7 +34,7 @@ internal sealed partial class FileSelection(ConnectorSettings settings)
         List<ListedFile> files = [];
         foreach (var entry in new DirectoryInfo(folder).EnumerateFiles())
         {
-            if (entry.Name.StartsWith('.') || NoText.Contains(entry.Extension.ToLowerInvariant())) continue;
+            if (entry.Name.StartsWith('.') || IgnoredExtensions.Contains(entry.Extension.ToLowerInvariant())) continue;
             if ((entry.LinkTarget is null ? entry : entry.ResolveLinkTarget(returnFinalTarget: true)) is not FileInfo { Exists: true } file) continue;
             var isNumbered = Rotation().Match(entry.Name) is { Success: true } number && !number.Groups["ending"].Success;
             var isWanted = Matches(entry.Name) || (isNumbered && Matches(OriginalOf(entry.Name)));

@@ -3,11 +3,11 @@ using ActorBroker.Client.Connectors;
 
 namespace ActorBroker.Connect.Files;
 
-/// <summary>Tails files that grow and are rotated. Its source offsets are a <see cref="FileMark"/> for each path.</summary>
+/// <summary>Tails files that grow and are rotated. Its source offsets are a <see cref="FileCheckpoint"/> for each path.</summary>
 internal sealed class FileSource(ConnectorContext context) : SourceConnector
 {
     /// <summary>Two writes within this interval may give a file the same modification time.</summary>
-    private static readonly TimeSpan DateGrain = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan TimestampGranularity = TimeSpan.FromSeconds(3);
     private readonly FileSelection _selection = new(context.Settings);
     private readonly LineReader _reader = new(context.Settings);
     private readonly string _lastLine = context.Settings.Choice("last-line", "auto", "take", "wait");
@@ -20,15 +20,15 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
         for (var isFirst = true; ; isFirst = false)
         {
             ct.ThrowIfCancellationRequested();
-            var (survey, batch) = (new FileSurvey(_selection, marks), new SourceBatch());
+            var (scan, batch) = (new FolderScan(_selection, marks), new SourceBatch());
 
             // A scan during a rotation may miss a file or mistake it for a new one, so a change counts only when two scans agree.
-            if (survey.Agrees(marks) || new FileSurvey(_selection, marks).Agrees(survey.Marks))
+            if (scan.Agrees(marks) || new FolderScan(_selection, marks).Agrees(scan.Marks))
             {
-                Fill(batch, survey);
-                foreach (var gone in marks.Keys.Except(survey.Marks.Keys)) batch.Positions[gone] = null;
-                foreach (var (path, mark) in survey.Marks.Except(marks)) batch.Positions[path] = mark.ToPosition();
-                marks = survey.Marks;
+                Fill(batch, scan);
+                foreach (var gone in marks.Keys.Except(scan.Marks.Keys)) batch.Positions[gone] = null;
+                foreach (var (path, mark) in scan.Marks.Except(marks)) batch.Positions[path] = mark.ToSourceOffset();
+                marks = scan.Marks;
             }
 
             if (isFirst || batch.Positions.Count > 0) yield return batch;
@@ -38,19 +38,19 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
 
     public override Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
     {
-        var survey = new FileSurvey(_selection, MarksOf(positions));
-        var bytes = survey.Files.Sum(file => survey.Marks.TryGetValue(file.Path, out var mark) ? Math.Max(0, file.Length - mark.Offset) : 0);
-        var isMissing = !survey.Files.Any(file => file.IsWanted) && !Directory.Exists(_selection.From);
+        var scan = new FolderScan(_selection, MarksOf(positions));
+        var bytes = scan.Files.Sum(file => scan.Marks.TryGetValue(file.Path, out var mark) ? Math.Max(0, file.Length - mark.Offset) : 0);
+        var isMissing = !scan.Files.Any(file => file.IsSelected) && !Directory.Exists(_selection.From);
         return Task.FromResult<ConnectorLag?>(new(bytes, "bytes", isMissing ? $"there is no text file {_selection.From} yet" : null));
     }
 
-    private static Dictionary<string, FileMark> MarksOf(IReadOnlyDictionary<string, string> positions) => positions.ToDictionary(each => each.Key, each => FileMark.Parse(each.Value));
+    private static Dictionary<string, FileCheckpoint> MarksOf(IReadOnlyDictionary<string, string> positions) => positions.ToDictionary(each => each.Key, each => FileCheckpoint.Parse(each.Value));
 
-    private void Fill(SourceBatch batch, FileSurvey survey)
+    private void Fill(SourceBatch batch, FolderScan scan)
     {
-        foreach (var listed in survey.Files.TakeWhile(_ => !batch.IsFull))
+        foreach (var listed in scan.Files.TakeWhile(_ => !batch.IsFull))
         {
-            if (!survey.Marks.TryGetValue(listed.Path, out var mark) || mark.IsDoneWith(listed)) continue;
+            if (!scan.Marks.TryGetValue(listed.Path, out var mark) || mark.IsDoneWith(listed)) continue;
             using var file = OpenFile.At(listed.Path);
             var age = context.Clock.GetUtcNow().UtcDateTime - listed.Written;
             var mayLackLineEnd = listed.IsRotated || _lastLine == "take" || (_lastLine == "auto" && mark.Format != "lines");
@@ -64,10 +64,10 @@ internal sealed class FileSource(ConnectorContext context) : SourceConnector
                 }
 
                 before = mark.Offset;
-                survey.Marks[listed.Path] = mark = after;
+                scan.Marks[listed.Path] = mark = after;
             }
 
-            if (age >= DateGrain) survey.Marks[listed.Path] = mark with { Written = listed.Written };
+            if (age >= TimestampGranularity) scan.Marks[listed.Path] = mark with { Written = listed.Written };
         }
     }
 }

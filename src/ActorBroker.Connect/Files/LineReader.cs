@@ -22,7 +22,7 @@ internal sealed class LineReader(ConnectorSettings settings)
     /// <param name="finalLength">The length at which the last line ends even without a line break; null if the line may still grow.</param>
     /// <param name="isSettled">Whether the file has not changed for a while.</param>
     /// <returns>The checkpoint after the added records; null if the file no longer matches the given checkpoint.</returns>
-    public FileMark? Read(OpenFile file, string path, FileMark mark, long? finalLength, bool isSettled, SourceBatch batch)
+    public FileCheckpoint? Read(OpenFile file, string path, FileCheckpoint mark, long? finalLength, bool isSettled, SourceBatch batch)
     {
         try
         {
@@ -48,7 +48,7 @@ internal sealed class LineReader(ConnectorSettings settings)
         }
     }
 
-    private TextLayout? LayoutOf(OpenFile file, FileMark mark, long? finalLength, bool isSettled)
+    private TextLayout? LayoutOf(OpenFile file, FileCheckpoint mark, long? finalLength, bool isSettled)
     {
         var format = mark.Format switch { "csv" => TextFormat.Csv, "jsonl" => TextFormat.Json, _ => TextFormat.Lines };
         var head = file.Read(0, HeadBytes + (format == TextFormat.Csv ? _options.LineMax : 0));

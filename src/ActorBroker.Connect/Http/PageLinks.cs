@@ -16,9 +16,9 @@ internal sealed partial class PageLinks(Uri first)
 
     /// <returns>Null on the last page.</returns>
     /// <exception cref="ConnectorException">The link leads to another server, which must not get the credentials.</exception>
-    public Uri? Next(HttpAnswer answer, Uri page)
+    public Uri? Next(HttpResponse response, Uri page)
     {
-        var links = answer.Headers.NonValidated.TryGetValues("Link", out var values) ? values.ToString() : "";
+        var links = response.Headers.NonValidated.TryGetValues("Link", out var values) ? values.ToString() : "";
         if (NextLink().Match(links) is not { Success: true } link) return null;
         const UriComponents Server = UriComponents.SchemeAndServer;
         return Uri.TryCreate(page, link.Groups[1].Value, out var next)

@@ -16,7 +16,7 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
     /// <summary>The hashes of all items must fit in one record.</summary>
     private const int ItemsMax = 50_000;
     private const string LinkCursor = "header:Link";
-    private readonly HttpPeer _peer = new(context, "from");
+    private readonly RetryingHttpClient _peer = new(context, "from");
     private readonly RowTopic _topic = new(context.Settings);
     private readonly string? _items = context.Settings.OptionalText("items");
     private readonly string? _cursor = context.Settings.OptionalText("cursor");
@@ -24,7 +24,7 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
         : context.Settings.OptionalText("cursor") is null ? field : throw context.Settings.Wrong("item-cursor", "cannot be combined with the setting cursor: give one of them");
 
     private readonly string _parameter = context.Settings.OptionalText("cursor-parameter") ?? "cursor";
-    private readonly int _answerMax = (int)context.Settings.Bytes("answer-max", 8 * ByteSizes.MiB, 16, 128 * ByteSizes.MiB);
+    private readonly int _responseMax = (int)context.Settings.Bytes("answer-max", 8 * ByteSizes.MiB, 16, 128 * ByteSizes.MiB);
     private readonly int _pagesMax = context.Settings.Count("pages-max", 100, 1, 10_000);
     private readonly bool _hasPagesMax = context.Settings.OptionalText("pages-max") is not null;
     private readonly TimeSpan _interval = context.Settings.Duration("interval", TimeSpan.FromSeconds(10), TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(7));
@@ -32,12 +32,12 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
     private PageLinks Links => field ??= new(_peer.Address);
 
     private string OverLimit =>
-        $"{_peer} has more than {_pagesMax} pages (pages-max), {_answerMax} bytes (answer-max) or {ItemsMax} items, " +
+        $"{_peer} has more than {_pagesMax} pages (pages-max), {_responseMax} bytes (answer-max) or {ItemsMax} items, " +
         $"and the rest is not read: raise the limit, or set cursor = {LinkCursor} to read each page once";
 
     public override async IAsyncEnumerable<SourceBatch> ReadAsync(IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
     {
-        var place = new Place(
+        var state = new PollState(
             positions.GetValueOrDefault("cursor"), positions.GetValueOrDefault("etag"), positions.GetValueOrDefault("seen"))
         {
             Largest = int.Parse(positions.GetValueOrDefault("largest", "0"), CultureInfo.InvariantCulture),
@@ -48,13 +48,13 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
         var followsLinks = _hasPagesMax || positions.Count == 0 || positions.ContainsKey("links");
         while (true)
         {
-            var (before, batch) = (place, new SourceBatch());
+            var (before, batch) = (state, new SourceBatch());
             batch.Positions["links"] = followsLinks ? "followed" : null;
-            if (await PollAsync(before, followsLinks, ct) is { } poll) place = Take(poll, before, batch);
-            (batch.Positions["cursor"], batch.Positions["etag"], batch.Positions["seen"]) = place;
-            (batch.Positions["largest"], batch.Positions["alarm"]) = (_itemCursor is null ? null : $"{place.Largest}", place.Alarm);
+            if (await PollAsync(before, followsLinks, ct) is { } poll) state = Take(poll, before, batch);
+            (batch.Positions["cursor"], batch.Positions["etag"], batch.Positions["seen"]) = state;
+            (batch.Positions["largest"], batch.Positions["alarm"]) = (_itemCursor is null ? null : $"{state.Largest}", state.Alarm);
             yield return batch;
-            if (place.Cursor == before.Cursor || batch.Records.Count == 0) await Task.Delay(_interval, context.Clock, ct);
+            if (state.Cursor == before.Cursor || batch.Records.Count == 0) await Task.Delay(_interval, context.Clock, ct);
         }
     }
 
@@ -92,20 +92,20 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
 
     /// <summary>Without the setting <c>cursor</c>, linked pages count as one response: new items may be on any of them.</summary>
     /// <returns>Null if nothing has changed.</returns>
-    private async Task<Poll?> PollAsync(Place place, bool followsLinks, CancellationToken ct)
+    private async Task<Poll?> PollAsync(PollState state, bool followsLinks, CancellationToken ct)
     {
-        var (address, bytes, items, visited) = (AddressOf(place.Cursor), 0L, new List<JsonElement>(), new HashSet<Uri>());
+        var (address, bytes, items, visited) = (AddressOf(state.Cursor), 0L, new List<JsonElement>(), new HashSet<Uri>());
         while (visited.Add(address))
         {
             var isFirst = visited.Count == 1;
-            var answer = await _peer.SendAsync(() => RequestOf(address, isFirst ? place.ETag : null), _answerMax, ct);
-            if (answer.Status is 204 or 304) return isFirst ? null : new(items);
-            var root = Parse(answer);
+            var response = await _peer.SendAsync(() => RequestOf(address, isFirst ? state.ETag : null), _responseMax, ct);
+            if (response.Status is 204 or 304) return isFirst ? null : new(items);
+            var root = Parse(response);
             var page = ItemsOf(root);
-            if ((bytes += answer.Body.Length) > _answerMax || items.Count + page.Length > ItemsMax) return new(items, OverLimit);
+            if ((bytes += response.Body.Length) > _responseMax || items.Count + page.Length > ItemsMax) return new(items, OverLimit);
             items.AddRange(page);
             var isLinked = _cursor == LinkCursor || (_cursor is null && _pagesMax > 1 && page.Length > 0);
-            var (next, unread) = isLinked ? NextPage(answer, address, followsLinks) : default;
+            var (next, unread) = isLinked ? NextPage(response, address, followsLinks) : default;
             if (_cursor is not null || next is null)
             {
                 return new(items, unread)
@@ -113,7 +113,7 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
                     Cursor = next is null ? CursorAt(root, _cursor) : Links.ToCursor(next),
                     LacksCursor = _cursor is not (null or LinkCursor)
                         && Find(root, _cursor).ValueKind is JsonValueKind.Undefined or JsonValueKind.Object or JsonValueKind.Array,
-                    ETag = isFirst && answer.Headers.NonValidated.TryGetValues("ETag", out var tags) ? tags.ToString() : null,
+                    ETag = isFirst && response.Headers.NonValidated.TryGetValues("ETag", out var tags) ? tags.ToString() : null,
                 };
             }
 
@@ -125,11 +125,11 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
     }
 
     /// <summary>A link that cannot be followed fails the connector only if links are its cursor.</summary>
-    private (Uri? Next, string? Unread) NextPage(HttpAnswer answer, Uri page, bool followsLinks)
+    private (Uri? Next, string? Unread) NextPage(HttpResponse response, Uri page, bool followsLinks)
     {
         try
         {
-            var next = Links.Next(answer, page);
+            var next = Links.Next(response, page);
             return next is null || followsLinks || _cursor == LinkCursor
                 ? (next, null)
                 : (null, $"{_peer} links to further pages, which are not read: set pages-max to follow them, or to 1 to ignore them");
@@ -151,7 +151,7 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
             $"the response of {_peer} has no array or object at {_items ?? "its top"}: see the setting items"),
     };
 
-    private Place Take(Poll poll, Place before, SourceBatch batch)
+    private PollState Take(Poll poll, PollState before, SourceBatch batch)
     {
         var seen = AddUnseen(poll.Items, before.Seen, batch);
         var cursor = _itemCursor is null || poll.Items.Count == 0 ? poll.Cursor ?? before.Cursor
@@ -159,14 +159,14 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
                 ?? throw context.Settings.Wrong("item-cursor", $"is not a field of any item that {_peer} returns");
 
         // Pages do not overlap, but an item cursor may be inclusive.
-        Place after = cursor == before.Cursor
+        PollState after = cursor == before.Cursor
             ? new(cursor, poll.ETag, seen) { Alarm = poll.Unread ?? WhyStuck(poll, before) }
             : new(cursor, null, _itemCursor is null ? null : seen);
         return after with { Largest = Math.Max(before.Largest, poll.Items.Count) };
     }
 
     /// <summary>Why items may be out of reach when the cursor has not moved. A page smaller than an earlier one is not full.</summary>
-    private string? WhyStuck(Poll poll, Place before) =>
+    private string? WhyStuck(Poll poll, PollState before) =>
         poll is { LacksCursor: true, Items.Count: > 0 } && before.Cursor is null
             ? $"no response of {_peer} has had {_cursor}, so only the first page is read: check the setting cursor"
         : _itemCursor is not null && poll.Items.Count >= Math.Max(2, before.Largest)
@@ -192,25 +192,25 @@ internal sealed class PollSource(ConnectorContext context) : SourceConnector
         return string.Join(' ', hashes);
     }
 
-    private JsonElement Parse(HttpAnswer answer)
+    private JsonElement Parse(HttpResponse response)
     {
-        if (!answer.IsSuccess) throw new ConnectorException(_peer.Describe(answer));
-        if (answer.IsCut)
+        if (!response.IsSuccess) throw new ConnectorException(_peer.Describe(response));
+        if (response.IsTruncated)
         {
-            throw new ConnectorException($"the response of {_peer} has more than {_answerMax} bytes: ask for less, or raise the setting answer-max");
+            throw new ConnectorException($"the response of {_peer} has more than {_responseMax} bytes: ask for less, or raise the setting answer-max");
         }
 
         try
         {
-            return JsonElement.Parse(answer.Body.AsSpan(answer.Body.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? 3 : 0));
+            return JsonElement.Parse(response.Body.AsSpan(response.Body.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? 3 : 0));
         }
         catch (JsonException)
         {
-            throw new ConnectorException($"the response is not JSON (see the settings from and headers.Accept): {_peer.Describe(answer)}");
+            throw new ConnectorException($"the response is not JSON (see the settings from and headers.Accept): {_peer.Describe(response)}");
         }
     }
 
-    private sealed record Place(string? Cursor, string? ETag, string? Seen)
+    private sealed record PollState(string? Cursor, string? ETag, string? Seen)
     {
         public int Largest { get; init; }
 

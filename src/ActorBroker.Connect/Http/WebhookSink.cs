@@ -9,11 +9,11 @@ namespace ActorBroker.Connect.Http;
 /// <summary>Sends one POST request per record, sequentially.</summary>
 internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
 {
-    private const int AnswerBytesMax = 64 * 1024;
+    private const int ResponseBytesMax = 64 * 1024;
 
     /// <summary>Servers refuse long headers.</summary>
     private const int KeyBytesMax = 1024;
-    private readonly HttpPeer _peer = new(context, "to");
+    private readonly RetryingHttpClient _peer = new(context, "to");
     private readonly WebhookSigner _signer = new(context.Settings);
     private readonly MediaTypeHeaderValue _type = MediaTypeHeaderValue.TryParse(context.Settings.OptionalText("content-type") ?? "application/json", out var type)
         ? type
@@ -32,11 +32,11 @@ internal sealed class WebhookSink(ConnectorContext context) : SinkConnector
         foreach (var record in batch.Records)
         {
             if (Decode(record, batch) is not { } decoded) continue;
-            var answer = await _peer.SendAsync(() => RequestOf(decoded, batch.TargetOf(record)), AnswerBytesMax, ct);
+            var response = await _peer.SendAsync(() => RequestOf(decoded, batch.TargetOf(record)), ResponseBytesMax, ct);
 
             // Any other error status concerns the connector's settings, and would turn every record into a dead letter.
-            if (answer.Status is 400 or 409 or 413 or 422) batch.Reject(record, _peer.Describe(answer));
-            else if (!answer.IsSuccess) throw new ConnectorException(_peer.Describe(answer));
+            if (response.Status is 400 or 409 or 413 or 422) batch.Reject(record, _peer.Describe(response));
+            else if (!response.IsSuccess) throw new ConnectorException(_peer.Describe(response));
         }
     }
 

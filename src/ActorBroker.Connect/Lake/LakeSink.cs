@@ -45,7 +45,7 @@ internal sealed class LakeSink : SinkConnector
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {
-        foreach (var changes in batch.Rows().Select(Spare).GroupBy(change => batch.TargetOf(change.Record)))
+        foreach (var changes in batch.Rows().Select(RenameReserved).GroupBy(change => batch.TargetOf(change.Record)))
         {
             var hasInstants = _format == "parquet" && !batch.IsOfFirstRelease;
             List<(RowChange Change, Dictionary<string, JsonNode?> Row)> rows =
@@ -110,8 +110,8 @@ internal sealed class LakeSink : SinkConnector
         return row;
     }
 
-    private RowChange Spare(RowChange change) =>
-        change.Sparing([.. change.Key.Concat(change.Fields).Select(field => field.Key).Concat(change.Unchanged).Where(_reserved.Contains)]);
+    private RowChange RenameReserved(RowChange change) =>
+        change.RenameReserved([.. change.Key.Concat(change.Fields).Select(field => field.Key).Concat(change.Unchanged).Where(_reserved.Contains)]);
 
     private string PeriodOf(DateTimeOffset time) => time.ToString(_period, CultureInfo.InvariantCulture);
 

@@ -7,8 +7,8 @@ namespace ActorBroker.Connect.Mirror;
 /// <summary>The source cluster of a mirror, and the topics and groups to copy.</summary>
 internal sealed class MirrorSettings(ConnectorContext context)
 {
-    private static readonly string[] LoginTexts = ["security.protocol", "sasl.mechanism", "sasl.username"];
-    private static readonly string[] LoginFiles = ["ssl.ca.location", "ssl.certificate.location", "ssl.key.location"];
+    private static readonly string[] AuthenticationTexts = ["security.protocol", "sasl.mechanism", "sasl.username"];
+    private static readonly string[] AuthenticationFiles = ["ssl.ca.location", "ssl.certificate.location", "ssl.key.location"];
     private readonly IReadOnlyList<string> _topics = context.Settings.List("topics") is [_, ..] some ? some : ["*"];
     private readonly IReadOnlyList<string> _excluded = context.Settings.List("exclude");
     private readonly IReadOnlyList<string> _groups = context.Settings.List("groups") is [_, ..] some ? some : ["*"];
@@ -40,7 +40,7 @@ internal sealed class MirrorSettings(ConnectorContext context)
     public bool WantsGroup(string group) => Matches(_groups, group);
 
     public async Task<TopicDescription[]> TopicsAsync(BrokerAdmin source, CancellationToken ct) =>
-        [.. (await source.ListTopicsAsync(ct: ct)).Where(topic => Matches(_topics, topic.Name) && !Matches([.. _excluded, OwnNames.Prefix + "*", context.Name + OwnNames.DeadLettersSuffix], topic.Name))];
+        [.. (await source.ListTopicsAsync(ct: ct)).Where(topic => Matches(_topics, topic.Name) && !Matches([.. _excluded, InternalNames.Prefix + "*", context.Name + InternalNames.DeadLettersSuffix], topic.Name))];
 
     public IEnumerable<string> Unmatched(TopicDescription[] topics) => _topics.Where(pattern => !topics.Any(topic => Matches([pattern], topic.Name)));
 
@@ -54,9 +54,9 @@ internal sealed class MirrorSettings(ConnectorContext context)
 
     private static ClientSecurity SecurityOf(ConnectorSettings settings)
     {
-        var given = LoginTexts.ToDictionary(name => name, name => settings.OptionalText(name) ?? "");
+        var given = AuthenticationTexts.ToDictionary(name => name, name => settings.OptionalText(name) ?? "");
         given["sasl.password"] = settings.Conceal(settings.OptionalText("sasl.password") ?? "");
-        foreach (var name in LoginFiles) given[name] = settings.OptionalText(name) is { } file ? settings.SecretPath(file) : "";
+        foreach (var name in AuthenticationFiles) given[name] = settings.OptionalText(name) is { } file ? settings.SecretPath(file) : "";
         var security = ClientSecurity.Of(given);
         return security is { Mechanism: null, User.Length: > 0 } ? throw settings.Wrong("sasl.username", "needs security.protocol = sasl_ssl or sasl_plaintext") : security;
     }

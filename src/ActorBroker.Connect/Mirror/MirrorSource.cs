@@ -13,17 +13,17 @@ internal sealed class MirrorSource(ConnectorContext context) : SourceConnector
 
     public override async IAsyncEnumerable<SourceBatch> ReadAsync(IReadOnlyDictionary<string, string> positions, [EnumeratorCancellation] CancellationToken ct)
     {
-        using var there = new BrokerAdmin(_settings.Source);
-        var known = new MirrorPositions(positions);
-        var topics = new TopicMirror(there, context.Client.Admin, _settings, known);
-        var records = new RecordMirror(there, _settings, known);
-        var groups = new GroupMirror(there, context.Client.Admin, _settings);
+        using var source = new BrokerAdmin(_settings.Source);
+        var known = new MirrorOffsets(positions);
+        var topics = new TopicMirror(source, context.Client.Admin, _settings, known);
+        var records = new RecordMirror(source, _settings, known);
+        var groups = new GroupMirror(source, context.Client.Admin, _settings);
         while (true)
         {
             known.Batch = new();
             var mirrored = await topics.AlignAsync(ct);
             await groups.AlignAsync(mirrored, ct);
-            known.Alarm("groups", groups.Trouble is { } trouble ? context.Settings.WithoutSecrets(trouble) : null);
+            known.Alarm("groups", groups.Error is { } trouble ? context.Settings.WithoutSecrets(trouble) : null);
             yield return known.Batch;
             var alignedAt = context.Clock.GetTimestamp();
             do
@@ -39,13 +39,13 @@ internal sealed class MirrorSource(ConnectorContext context) : SourceConnector
 
     public override async Task<ConnectorLag?> MeasureAsync(IReadOnlyDictionary<string, string> positions, CancellationToken ct)
     {
-        using var there = new BrokerAdmin(_settings.Source);
-        var (known, topics) = (new MirrorPositions(positions), await _settings.TopicsAsync(there, ct));
+        using var source = new BrokerAdmin(_settings.Source);
+        var (known, topics) = (new MirrorOffsets(positions), await _settings.TopicsAsync(source, ct));
         var alarms = _settings.Unmatched(topics).Select(pattern => $"the source has no topic {pattern} yet").Concat(known.Alarms);
         var alarm = string.Join("; ", alarms.Take(AlarmsShown)) is [_, ..] text ? text : null;
         if (Partitions.Of(topics) is not [_, ..] partitions) return new(0, "records", alarm);
-        var starts = await there.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct);
-        var ends = await there.OffsetsAsync(partitions, Partitions.CommittedEnd, ct: ct);
+        var starts = await source.OffsetsAsync(partitions, OffsetSpec.Earliest, ct: ct);
+        var ends = await source.OffsetsAsync(partitions, Partitions.CommittedEnd, ct: ct);
         return new(partitions.Sum(each => Math.Max(0, ends[each].Offset - (known.NextOf(each) ?? starts[each].Offset))), "records", alarm);
     }
 }

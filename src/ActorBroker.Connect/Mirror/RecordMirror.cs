@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Connect.Mirror;
 
 /// <summary>Fills batches with the source's committed records, round-robin over its partitions.</summary>
-internal sealed class RecordMirror(BrokerAdmin there, MirrorSettings settings, MirrorPositions positions)
+internal sealed class RecordMirror(BrokerAdmin source, MirrorSettings settings, MirrorOffsets positions)
 {
     private const int ReadsAtOnce = 4;
     private readonly Dictionary<TopicPartition, long> _servedAt = [];
@@ -14,10 +14,10 @@ internal sealed class RecordMirror(BrokerAdmin there, MirrorSettings settings, M
     public async Task FillAsync(Dictionary<TopicPartition, MirroredPartition> mirrored, CancellationToken ct)
     {
         if (mirrored.Count == 0) return;
-        var ends = await there.OffsetsAsync(mirrored.Keys, Partitions.CommittedEnd, ct: ct);
+        var ends = await source.OffsetsAsync(mirrored.Keys, Partitions.CommittedEnd, ct: ct);
         TopicPartition[] due = [.. mirrored.Keys.Where(each => positions.NextOf(each) != ends[each].Offset).OrderBy(each => _servedAt.GetValueOrDefault(each))];
         if (due.Length == 0) return;
-        var starts = await there.OffsetsAsync(due, OffsetSpec.Earliest, ct: ct);
+        var starts = await source.OffsetsAsync(due, OffsetSpec.Earliest, ct: ct);
         foreach (var some in due.Chunk(ReadsAtOnce).TakeWhile(_ => !positions.Batch.IsFull))
         {
             var slices = await Task.WhenAll(some.Select(each => ReadAsync(mirrored[each], starts[each].Offset, ends[each].Offset, ct)));
@@ -31,7 +31,7 @@ internal sealed class RecordMirror(BrokerAdmin there, MirrorSettings settings, M
 
     private async Task<BatchSlice> ReadAsync(MirroredPartition mirrored, Offset start, Offset end, CancellationToken ct)
     {
-        var partition = mirrored.There.Partition;
+        var partition = mirrored.Source.Partition;
         var next = positions.NextOf(partition) ?? start;
         if (next < start && !settings.SkipsGaps)
         {
@@ -40,23 +40,23 @@ internal sealed class RecordMirror(BrokerAdmin there, MirrorSettings settings, M
 
         try
         {
-            return await mirrored.There.ReadAsync(Offset.Max(next, start), Partitions.SliceBytes, ct: ct);
+            return await mirrored.Source.ReadAsync(Offset.Max(next, start), Partitions.SliceBytes, ct: ct);
         }
         catch (OffsetOutOfRangeException) when (next > end)
         {
             throw new ConnectorException($"{partition} ends at offset {end} at the source, and was copied up to {next}: delete "
-                + $"{mirrored.Here.Partition.Topic} here to have it copied again, or name it in the setting exclude");
+                + $"{mirrored.Target.Partition.Topic} here to have it copied again, or name it in the setting exclude");
         }
     }
 
     /// <returns>The next offset to read.</returns>
-    private Offset Add(BatchSlice slice, TopicPartition partition, Trail trail, RecordRules rules)
+    private Offset Add(BatchSlice slice, TopicPartition partition, ProvenanceHeader provenance, RecordRules rules)
     {
         var nowMs = settings.Source.Clock.GetUtcNow().ToUnixTimeMilliseconds();
         foreach (var record in Partitions.RecordsOf(slice, partition))
         {
             if (positions.Batch.IsFull) return record.Offset;
-            if (trail.Extend(record.Headers, record.Offset) is not { } headers) continue;
+            if (provenance.Extend(record.Headers, record.Offset) is not { } headers) continue;
             if (rules.WhyRefused(record.Key, record.TimestampMs, nowMs) is not null)
             {
                 // A transform may supply the key, and must mask the dead letter too.

@@ -167,21 +167,21 @@ internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClien
         foreach (var (subject, compatibility) in _levels.ToList())
         {
             string[] path = subject.Length == 0 ? ["config"] : ["config", subject];
-            var answer = await CallAsync(compatibility is null ? "DELETE" : "PUT", path, new { compatibility }, "", ct);
-            if (Note(string.Join(' ', path), answer.Status == 404 ? null : answer))
+            var response = await CallAsync(compatibility is null ? "DELETE" : "PUT", path, new { compatibility }, "", ct);
+            if (Note(string.Join(' ', path), response.Status == 404 ? null : response))
             {
                 _levels.Remove(subject);
             }
         }
 
-        bool Note(object subject, RegistryAnswer? answer)
+        bool Note(object subject, RegistryAnswer? response)
         {
-            if (answer is { Status: not 200 })
+            if (response is { Status: not 200 })
             {
-                status[$"schema {subject}"] = ClusterLink.NotCopied + answer.Body;
+                status[$"schema {subject}"] = ClusterLink.NotCopied + response.Body;
             }
 
-            return answer is null or { Status: 200 };
+            return response is null or { Status: 200 };
         }
     }
 
@@ -189,31 +189,31 @@ internal sealed class SchemaImport(BrokerAdmin source, string topic, BrokerClien
     private async Task<RegistryAnswer?> ImportAsync(Entry version, CancellationToken ct)
     {
         string[] mode = ["mode", version.Subject!];
-        RegistryAnswer? answer = null;
+        RegistryAnswer? response = null;
         if (!await HasAsync(version, "deleted", ct))
         {
             var body = new { version.Id, version.Version, version.Schema, version.SchemaType, References = version.References ?? [] };
-            answer = await CallAsync("PUT", mode, new { mode = "IMPORT" }, "force", ct);
-            answer = answer.Status == 200 ? await CallAsync("POST", version.Path[..^1], body, "", ct) : answer;
+            response = await CallAsync("PUT", mode, new { mode = "IMPORT" }, "force", ct);
+            response = response.Status == 200 ? await CallAsync("POST", version.Path[..^1], body, "", ct) : response;
         }
 
         // Reset the mode unconditionally: an earlier run may have stopped in the middle of an import.
         var reset = await CallAsync("DELETE", mode, null, "", ct);
-        return reset.Status >= 500 ? reset : answer;
+        return reset.Status >= 500 ? reset : response;
     }
 
     private async Task<RegistryAnswer?> DeleteAsync(Entry version, bool isPermanent, CancellationToken ct)
     {
-        var answer = await HasAsync(version, "", ct) ? await CallAsync("DELETE", version.Path, null, "", ct) : null;
+        var response = await HasAsync(version, "", ct) ? await CallAsync("DELETE", version.Path, null, "", ct) : null;
         return isPermanent && await HasAsync(version, "deleted", ct) ? await CallAsync("DELETE", version.Path, null, "permanent", ct)
-            : answer;
+            : response;
     }
 
     private async Task<bool> HasAsync(Entry version, string flag, CancellationToken ct)
     {
-        var answer = await CallAsync("GET", version.Path, null, flag, ct);
-        return answer.Status >= 500 ? throw new ConnectorException(answer.Body)
-            : answer.Status == 200 && JsonSerializer.Deserialize<Entry>(answer.Body, JsonSerializerOptions.Web)?.Id == version.Id;
+        var response = await CallAsync("GET", version.Path, null, flag, ct);
+        return response.Status >= 500 ? throw new ConnectorException(response.Body)
+            : response.Status == 200 && JsonSerializer.Deserialize<Entry>(response.Body, JsonSerializerOptions.Web)?.Id == version.Id;
     }
 
     private Task<RegistryAnswer> CallAsync(string method, string[] path, object? body, string flag, CancellationToken ct) =>

@@ -6,16 +6,16 @@ using ActorBroker.Messages.Delivery;
 namespace ActorBroker.Connect.Mirror;
 
 /// <summary>Copies changes of topic settings. A value that is set on the target stays until the same setting changes at the source.</summary>
-internal sealed class SettingsMirror(BrokerAdmin here, MirrorPositions positions)
+internal sealed class SettingsMirror(BrokerAdmin target, MirrorOffsets positions)
 {
     private const string Limit = "max.message.bytes";
     private const int LimitMin = 16 * ByteSizes.MiB;
 
     /// <summary>Copied even if they are defaults at the source, because the target's defaults might delete records that the source retains.</summary>
-    private static readonly string[] Keeping = ["cleanup.policy", "retention.ms", "retention.bytes"];
+    private static readonly string[] RetentionSettings = ["cleanup.policy", "retention.ms", "retention.bytes"];
 
     /// <summary>Prefixes of settings that are not copied: they are cluster-specific, or would overwrite or reject record timestamps.</summary>
-    private static readonly string[] Local =
+    private static readonly string[] LocalPrefixes =
         ["min.insync.", "unclean.", "leader.", "follower.", "remote.", "local.", "link.", "table.", "message.timestamp."];
 
     /// <param name="isFollowed">False if the target topic already has records, which another retention might delete.</param>
@@ -31,7 +31,7 @@ internal sealed class SettingsMirror(BrokerAdmin here, MirrorPositions positions
         var changed = wanted.Keys.Union(before.Keys).Where(name => wanted.GetValueOrDefault(name) != before.GetValueOrDefault(name));
         if (before.Count == 0)
         {
-            changed = changed.Except((await here.DescribeConfigsAsync(copy, ct: ct)).Where(own => !own.IsDefault).Select(own => own.Name));
+            changed = changed.Except((await target.DescribeConfigsAsync(copy, ct: ct)).Where(own => !own.IsDefault).Select(own => own.Name));
         }
 
         await AlterAsync(copy, [.. changed], wanted, ct);
@@ -42,9 +42,9 @@ internal sealed class SettingsMirror(BrokerAdmin here, MirrorPositions positions
 
     private static Dictionary<string, string> Wanted(IReadOnlyList<ConfigEntry> entries)
     {
-        var wanted = entries.Where(entry => entry.Value is not null && (entry.Source == ConfigSource.Topic || entry.Name == Limit || Keeping.Contains(entry.Name)))
+        var wanted = entries.Where(entry => entry.Value is not null && (entry.Source == ConfigSource.Topic || entry.Name == Limit || RetentionSettings.Contains(entry.Name)))
             .Where(entry => !DeliverySettingNames.MakesWait(entry.Name))    // the source has already applied the delay
-            .Where(entry => !Local.Any(start => entry.Name.StartsWith(start, StringComparison.Ordinal))).ToDictionary(entry => entry.Name, entry => entry.Value!);
+            .Where(entry => !LocalPrefixes.Any(start => entry.Name.StartsWith(start, StringComparison.Ordinal))).ToDictionary(entry => entry.Name, entry => entry.Value!);
         wanted["message.timestamp.type"] = "CreateTime";
         wanted["message.timestamp.after.max.ms"] = $"{long.MaxValue}";
 
@@ -58,7 +58,7 @@ internal sealed class SettingsMirror(BrokerAdmin here, MirrorPositions positions
         if (names.Length == 0) return;
         try
         {
-            await here.AlterConfigsAsync(copy, wanted.Where(each => names.Contains(each.Key)).ToDictionary(), [.. names.Except(wanted.Keys)], ct: ct);
+            await target.AlterConfigsAsync(copy, wanted.Where(each => names.Contains(each.Key)).ToDictionary(), [.. names.Except(wanted.Keys)], ct: ct);
             foreach (var name in names) positions.Alarm($"{copy} {name}", null);
         }
         catch (BrokerException refusal) when (refusal.Error == SessionError.InvalidConfig)

@@ -5,54 +5,54 @@ using ActorBroker.Messages;
 namespace ActorBroker.Connect.Mirror;
 
 /// <summary>A partition at the source, and its copy.</summary>
-internal sealed record MirroredPartition(PartitionBatches There, PartitionBatches Here, Trail Trail, RecordRules Rules);
+internal sealed record MirroredPartition(PartitionBatches Source, PartitionBatches Target, ProvenanceHeader Trail, RecordRules Rules);
 
 /// <summary>Ensures that each source topic has a target topic with at least as many partitions.</summary>
-internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSettings settings, MirrorPositions positions)
+internal sealed class TopicMirror(BrokerAdmin sourceAdmin, BrokerAdmin targetAdmin, MirrorSettings settings, MirrorOffsets positions)
 {
-    private readonly SettingsMirror _configs = new(here, positions);
+    private readonly SettingsMirror _configs = new(targetAdmin, positions);
 
     /// <returns>The mirrored partitions, by source partition.</returns>
     public async Task<Dictionary<TopicPartition, MirroredPartition>> AlignAsync(CancellationToken ct)
     {
-        var cluster = await here.DescribeClusterAsync(ct: ct);
-        var (source, own) = ((await there.DescribeClusterAsync(ct: ct)).ClusterId, cluster.ClusterId);
+        var cluster = await targetAdmin.DescribeClusterAsync(ct: ct);
+        var (source, own) = ((await sourceAdmin.DescribeClusterAsync(ct: ct)).ClusterId, cluster.ClusterId);
         if (source == own) throw new ConnectorException($"the setting from leads to this cluster itself, {own}: name brokers of the other one");
         if ((positions["cluster"] ??= source) != source)
         {
             throw new ConnectorException($"the setting from leads to cluster {source}, and the offsets are of {positions["cluster"]}: give that cluster a connector of its own");
         }
 
-        var (topics, audit) = (await settings.TopicsAsync(there, ct), await AuditTopicAsync(cluster, ct));
+        var (topics, audit) = (await settings.TopicsAsync(sourceAdmin, ct), await AuditTopicAsync(cluster, ct));
         var skipped = Array.Find(topics, topic => settings.Route(topic.Name) == audit)?.Name;
         positions.Alarm("audit log", skipped is null ? null
             : $"{skipped} is not mirrored, because this cluster writes its audit log to {audit}: route it to another name, or exclude it");
         Dictionary<TopicPartition, MirroredPartition> mirrored = [];
         if (topics.Length == 0) return mirrored;
-        var configs = await there.DescribeConfigsAsync([.. topics.Select(topic => topic.Name)], ct: ct);
-        var copies = (await here.ListTopicsAsync(ct: ct)).ToDictionary(topic => topic.Name);
-        List<(TopicDescription Topic, string Copy, Trail Trail)> aligned = [];
+        var configs = await sourceAdmin.DescribeConfigsAsync([.. topics.Select(topic => topic.Name)], ct: ct);
+        var copies = (await targetAdmin.ListTopicsAsync(ct: ct)).ToDictionary(topic => topic.Name);
+        List<(TopicDescription Topic, string Copy, ProvenanceHeader Trail)> aligned = [];
         foreach (var topic in topics.Where(topic => topic.Partitions.Length > 0 && topic.Name != skipped))
         {
             var name = settings.Route(topic.Name);
-            if (OwnNames.HasPrefix(name)) throw new ConnectorException($"{topic.Name} is routed to {name}: names that begin with __ are reserved for internal topics");
+            if (InternalNames.HasPrefix(name)) throw new ConnectorException($"{topic.Name} is routed to {name}: names that begin with __ are reserved for internal topics");
 
             // Otherwise, two renaming mirrors in opposite directions would create empty copies of each other's copies forever.
-            if (!copies.TryGetValue(name, out var copy) && name != topic.Name && await IsUnusedAsync(there, topic, ct)) continue;
-            copy ??= await here.EnsureTopicAsync(new NewTopic(name, topic.Partitions.Length), ct);
-            var trail = new Trail(source, own, topic.Name, await PairAsync(topic, copy, ct), name);
-            if (copy.Partitions.Length < topic.Partitions.Length) await here.AddPartitionsAsync(name, topic.Partitions.Length, ct: ct);
+            if (!copies.TryGetValue(name, out var copy) && name != topic.Name && await IsUnusedAsync(sourceAdmin, topic, ct)) continue;
+            copy ??= await targetAdmin.EnsureTopicAsync(new NewTopic(name, topic.Partitions.Length), ct);
+            var trail = new ProvenanceHeader(source, own, topic.Name, await PairAsync(topic, copy, ct), name);
+            if (copy.Partitions.Length < topic.Partitions.Length) await targetAdmin.AddPartitionsAsync(name, topic.Partitions.Length, ct: ct);
             await _configs.AlignAsync(topic.Name, name, configs.GetValueOrDefault(topic.Name), ct);
             aligned.Add((topic, name, trail));
         }
 
-        var effective = await here.DescribeConfigsAsync([.. aligned.Select(each => each.Copy).Distinct()], ct: ct);
+        var effective = await targetAdmin.DescribeConfigsAsync([.. aligned.Select(each => each.Copy).Distinct()], ct: ct);
         foreach (var (topic, name, trail) in aligned)
         {
             var rules = new RecordRules(effective.GetValueOrDefault(name) ?? []);
             foreach (var partition in Partitions.Of(topic))
             {
-                mirrored[partition] = new(new(there, partition), new(here, partition with { Topic = name }), trail, rules);
+                mirrored[partition] = new(new(sourceAdmin, partition), new(targetAdmin, partition with { Topic = name }), trail, rules);
             }
         }
 
@@ -64,7 +64,7 @@ internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
 
     private async Task<string?> AuditTopicAsync(ClusterDescription cluster, CancellationToken ct)
     {
-        var nodes = await here.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: ct);
+        var nodes = await targetAdmin.DescribeConfigsAsync([.. cluster.Nodes.Select(node => node.Id)], ct: ct);
         return nodes.Values.SelectMany(entries => entries).FirstOrDefault(entry => entry.Name == "audit.topic")?.Value;
     }
 
@@ -79,7 +79,7 @@ internal sealed class TopicMirror(BrokerAdmin there, BrokerAdmin here, MirrorSet
 
         positions[$"topic {topic.Name}"] = $"{topic.Id} {copy.Id}";
         positions.ForgetOffsets(topic.Name);
-        _configs.Begin(topic.Name, isFollowed: await IsUnusedAsync(here, copy, ct));
+        _configs.Begin(topic.Name, isFollowed: await IsUnusedAsync(targetAdmin, copy, ct));
         return $"{topic.Id}";
     }
 }

@@ -24,10 +24,10 @@ internal sealed class ChangeDecoder(Capture capture, SourceTable[] tables, Incre
     private bool IsNew => !_origin.Position.IsBefore(_progress.Next!.Value);
 
     /// <summary>Records that all transactions committed before this WAL position have arrived.</summary>
-    public void Reach(ulong place)
+    public void Reach(ulong lsn)
     {
-        Reached = Math.Max(Reached, place);
-        if (_progress.Next!.Value.Commit < place) _progress.Next = new(place, 0);
+        Reached = Math.Max(Reached, lsn);
+        if (_progress.Next!.Value.Commit < lsn) _progress.Next = new(lsn, 0);
     }
 
     public async ValueTask TakeAsync(PgOutputReplicationMessage message, CancellationToken ct)
@@ -139,19 +139,19 @@ internal sealed class ChangeDecoder(Capture capture, SourceTable[] tables, Incre
 
     private async ValueTask UpdateAsync(Change change, string shape, CancellationToken ct)
     {
-        var (before, after, hasMoved) = (change.Before!, change.After!, false);
+        var (before, after, keyChanged) = (change.Before!, change.After!, false);
         for (var i = 0; i < after.Length; i++)
         {
             if (after[i] == Change.Unchanged && before[i] is { } same) after[i] = same;
-            hasMoved |= change.Table.Columns[i].IsKey && before[i] != after[i];
+            keyChanged |= change.Table.Columns[i].IsKey && before[i] != after[i];
         }
 
-        if (hasMoved)
+        if (keyChanged)
         {
             await AddAsync(change with { Operation = "d", After = null }, shape, ct);
             await AddAsync(change with { Operation = "c", Before = null }, shape, ct);
         }
-        else if (!after.Contains(Change.Unchanged) || !await IsYetToComeAsync(change.Table, after, ct))
+        else if (!after.Contains(Change.Unchanged) || !await IsPendingInSnapshotAsync(change.Table, after, ct))
         {
             await AddAsync(change, shape, ct);
         }
@@ -171,7 +171,7 @@ internal sealed class ChangeDecoder(Capture capture, SourceTable[] tables, Incre
     }
 
     /// <summary>Whether the pending snapshot will emit this row, including this change. Before that, readers would lack its TOAST values.</summary>
-    private async Task<bool> IsYetToComeAsync(SourceTable table, string?[] row, CancellationToken ct)
+    private async Task<bool> IsPendingInSnapshotAsync(SourceTable table, string?[] row, CancellationToken ct)
     {
         if (_progress[table] is not { IsDone: false, IsRepeated: false } at) return false;
         if (at.After is null || at.Shape != _tables[table.Id].Shape) return true;

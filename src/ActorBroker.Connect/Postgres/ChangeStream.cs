@@ -10,7 +10,7 @@ namespace ActorBroker.Connect.Postgres;
 /// <param name="until">Ends before the first commit from this position on. If null, it ends when the plan is out of date.</param>
 internal sealed class ChangeStream(Capture capture, CapturePlan plan, ulong? until)
 {
-    private const long LoosenBytes = 8 * ByteSizes.MiB;
+    private const long ReleaseWalBytes = 8 * ByteSizes.MiB;
     private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan IdlePause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan BusyTime = TimeSpan.FromSeconds(1);
@@ -26,12 +26,12 @@ internal sealed class ChangeStream(Capture capture, CapturePlan plan, ulong? unt
         var options = new PgOutputReplicationOptions(settings.Publication, PgOutputProtocolVersion.V1, messages: true);
         var messages = replication.StartReplication(new PgOutputReplicationSlot(settings.Slot), options, ct);
         await using var feed = new Feed<PgOutputReplicationMessage>(messages, clock, ct);
-        await slot.BeatAsync(ct);
-        var (beatAt, loosened) = (clock.GetTimestamp(), (Place: progress.Next!.Value.Commit, At: 0L));
+        await slot.HeartbeatAsync(ct);
+        var (heartbeatAt, released) = (clock.GetTimestamp(), (Place: progress.Next!.Value.Commit, At: 0L));
         for (var isOver = false; !isOver;)
         {
-            var isLogBusy = clock.GetElapsedTime(loosened.At) < BusyTime;
-            isOver = await FillAsync(feed, decoder, replication, isLogBusy, beatAt, ct);
+            var isLogBusy = clock.GetElapsedTime(released.At) < BusyTime;
+            isOver = await FillAsync(feed, decoder, replication, isLogBusy, heartbeatAt, ct);
             if (!decoder.IsInTransaction) _incremental.Emit(decoder.Reached);
             if (progress.HasMoved) yield return progress.TakeBatch();
 
@@ -43,17 +43,17 @@ internal sealed class ChangeStream(Capture capture, CapturePlan plan, ulong? unt
             }
 
             if (decoder.IsInTransaction) continue;
-            if (decoder.Reached > loosened.Place + LoosenBytes)
+            if (decoder.Reached > released.Place + ReleaseWalBytes)
             {
-                loosened = (decoder.Reached, clock.GetTimestamp());
-                await slot.LoosenAsync(ct);
+                released = (decoder.Reached, clock.GetTimestamp());
+                await slot.ReleaseWalAsync(ct);
             }
 
-            if (clock.GetElapsedTime(beatAt) >= settings.Heartbeat)
+            if (clock.GetElapsedTime(heartbeatAt) >= settings.Heartbeat)
             {
-                await slot.BeatAsync(ct);
+                await slot.HeartbeatAsync(ct);
                 isOver |= await plan.ReviewAsync(mayReschedule: until is null, ct);
-                beatAt = clock.GetTimestamp();
+                heartbeatAt = clock.GetTimestamp();
             }
 
             if (!isOver) await _incremental.ReadAsync(ct);
@@ -66,7 +66,7 @@ internal sealed class ChangeStream(Capture capture, CapturePlan plan, ulong? unt
         ChangeDecoder decoder,
         ReplicationConnection replication,
         bool isLogBusy,
-        long beatAt,
+        long heartbeatAt,
         CancellationToken ct)
     {
         var (batch, clock) = (capture.Progress.Batch, capture.Clock);
@@ -86,7 +86,7 @@ internal sealed class ChangeStream(Capture capture, CapturePlan plan, ulong? unt
             if (until is null && decoder.WantsSnapshot) return true;
 
             // Under load, a full batch rarely ends between transactions, where this work is done.
-            if (_incremental.IsDue(decoder.Reached) || clock.GetElapsedTime(beatAt) >= capture.Settings.Heartbeat) break;
+            if (_incremental.IsDue(decoder.Reached) || clock.GetElapsedTime(heartbeatAt) >= capture.Settings.Heartbeat) break;
         }
 
         return false;

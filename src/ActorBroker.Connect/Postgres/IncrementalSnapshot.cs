@@ -62,7 +62,7 @@ internal sealed class IncrementalSnapshot(Capture capture, SourceTable[] tables)
         if (!table.HasKey) throw new ConnectorException($"{table} lost its key during an incremental snapshot: request the snapshot again");
         var (rows, next) = await ReadRowsAsync(table, ct);
         await _database.QueryAsync("COMMIT", ct);
-        _chunk = new(table, table.Shape, rows, next, await capture.Slot.BeatAsync(ct));
+        _chunk = new(table, table.Shape, rows, next, await capture.Slot.HeartbeatAsync(ct));
     }
 
     private static string IdOf(SourceTable table, string?[] row) => string.Join('\0', table.KeyOf(row)!);

@@ -22,7 +22,7 @@ internal static class ServerHistory
 
         // Each line holds a parent timeline, the LSN of the switch, and the reason.
         var history = (string)(await ReadSingleRow(replication, $"TIMELINE_HISTORY {server.Timeline}", ct))[1];
-        return history.Split('\n').Any(line => line.Split('\t') is [var left, var place, ..] && left == timeline && ChangePosition.Lsn(place) >= position.Commit) ? now : null;
+        return history.Split('\n').Any(line => line.Split('\t') is [var left, var switchLsn, ..] && left == timeline && ChangePosition.Lsn(switchLsn) >= position.Commit) ? now : null;
     }
 
     /// <summary>The private method behind <see cref="ReplicationConnection.TimelineHistory"/>, which fails in Npgsql 10 because it expects bytes where servers send text.</summary>

@@ -117,12 +117,12 @@ internal sealed class Slot(ConnectorContext context, SourceSettings settings, Da
 
     /// <summary>Commits a transaction that the slot delivers, without touching a table.</summary>
     /// <returns>A WAL position after every commit that was visible before.</returns>
-    public async Task<ulong> BeatAsync(CancellationToken ct) =>
+    public async Task<ulong> HeartbeatAsync(CancellationToken ct) =>
         ChangePosition.Lsn((await database.QueryAsync("SELECT pg_logical_emit_message(true, $1, '')", ct, settings.OwnName))[0][0]);
 
     /// <summary>A slot releases WAL only up to a record of the running transactions, which the server writes every 15 s and whenever a
     /// slot is created. Creating one is the only way to force that record without further privileges.</summary>
-    public async Task LoosenAsync(CancellationToken ct)
+    public async Task ReleaseWalAsync(CancellationToken ct)
     {
         try
         {

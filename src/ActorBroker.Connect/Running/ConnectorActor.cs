@@ -12,9 +12,9 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
 {
     /// <summary>This many consecutive dead letters suggest a problem with the target or the settings, not with single records.</summary>
     private const int DeadLettersInRowMax = 100;
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan StatusIntervalMax = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan StallTime = TimeSpan.FromMinutes(1);
-    private readonly WorkerSite _site;
+    private readonly WorkerContext _site;
     private readonly ConnectorDescription _description;
     private readonly ConnectorTask _task;
     private readonly ConnectorJobs _jobs;
@@ -23,16 +23,16 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     private readonly Producer<string, string> _producer;
     private ImmutableDictionary<string, string>? _positions;
     private ConnectorStatus _status;
-    private ConnectorStatus? _told;
-    private ConnectorStatus? _shown;
+    private ConnectorStatus? _published;
+    private ConnectorStatus? _metered;
     private Task _run = Task.CompletedTask;
-    private long _toldAt;
+    private long _publishedAt;
     private long _keptUpAt;
     private long _deadLettersInRow;
     private long? _openedAt;
     private bool _isMeasuring;
 
-    public ConnectorActor(WorkerSite site, ConnectorDescription description, ConnectorTask task)
+    public ConnectorActor(WorkerContext site, ConnectorDescription description, ConnectorTask task)
     {
         (_site, _description, _task, _jobs) = (site, description, task, new ConnectorJobs(site, description, task));
         _producer = site.Client.CreateProducer<string, string>(new() { CloseTimeout = TimeSpan.FromSeconds(1) });
@@ -42,7 +42,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         Receive<RunFailed>(OnFailed);
         Receive<MeasureTick>(_ => OnTick());
         Receive<Measured>(OnMeasured);
-        Receive<Status.Failure>(_ => _told = null);    // the status was not stored; publish it again on the next tick
+        Receive<Status.Failure>(_ => _published = null);    // the status was not stored; publish it again on the next tick
         Receive<Stop>(_ => OnStop());
     }
 
@@ -65,7 +65,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     protected override void PostStop()
     {
         _end.Cancel();
-        _site.Meter.Forget(_description.Name, _task.Number, _shown ?? _status);
+        _site.Meter.Forget(_description.Name, _task.Number, _metered ?? _status);
         _producer.DisposeAsync().AsTask().PipeTo(ActorRefs.Nobody);
     }
 
@@ -87,18 +87,18 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     {
         if (failed.Reason != _status.Error) _log.Warning("Connector {0} failed; restarting: {1}", _description.Name, failed.Reason);
         (_status, _openedAt) = (_status with { State = ConnectorState.Failing, Error = failed.Reason, Failures = _status.Failures + 1 }, null);
-        TellStatus();
+        PublishStatus();
     }
 
     private void OnTick()
     {
-        TellStatus();
+        PublishStatus();
         if (_isMeasuring) return;
         _isMeasuring = true;
 
         // A measurement that ignores its cancellation would otherwise freeze the state.
         _jobs.MeasureAsync(_positions, _end.Token).WaitAsync(StallTime, Clock)
-            .PipeTo(Self, failure: cause => new Measured(null, Trouble: cause.Message));
+            .PipeTo(Self, failure: cause => new Measured(null, Error: cause.Message));
     }
 
     private void OnMeasured(Measured measured)
@@ -107,21 +107,21 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         _positions ??= measured.Positions;
         if (_deadLettersInRow >= DeadLettersInRowMax && measured.Lag is { Alarm: null } lag)
         {
-            var rejected = $"the last {DeadLettersInRowMax} records were all rejected: see {_description.Name}{OwnNames.DeadLettersSuffix}";
+            var rejected = $"the last {DeadLettersInRowMax} records were all rejected: see {_description.Name}{InternalNames.DeadLettersSuffix}";
             measured = measured with { Lag = lag with { Alarm = rejected } };
         }
 
         if (measured.Lag?.Alarm is { } alarm && alarm != _status.Lag?.Alarm) _log.Warning("Connector {0}: {1}", _description.Name, alarm);
         _status = _status with { Lag = measured.Lag };
-        if (measured is { Trouble: null, Lag: null or { Amount: 0 } }) _keptUpAt = Clock.GetTimestamp();
+        if (measured is { Error: null, Lag: null or { Amount: 0 } }) _keptUpAt = Clock.GetTimestamp();
         if (_openedAt is { } opened && (_status.State != ConnectorState.Failing || Clock.GetElapsedTime(opened, _keptUpAt) > _site.Options.MeasureInterval))
         {
             var isStalled = Clock.GetElapsedTime(_keptUpAt) > StallTime + measured.Linger;
             Enter(measured.IsDisabled ? ConnectorState.Paused : isStalled ? ConnectorState.Stalled : ConnectorState.Running);
         }
 
-        if (_status.State is not (ConnectorState.Failing or ConnectorState.Starting)) _status = _status with { Error = measured.Trouble };
-        TellStatus();
+        if (_status.State is not (ConnectorState.Failing or ConnectorState.Starting)) _status = _status with { Error = measured.Error };
+        PublishStatus();
     }
 
     private void Enter(ConnectorState state)
@@ -129,14 +129,14 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
         if (state == _status.State) return;
         _log.Info("Connector {0} is {1}", _description.Name, state.ToString().ToLowerInvariant());
         _status = _status with { State = state, Error = null };
-        TellStatus();
+        PublishStatus();
     }
 
-    private void TellStatus()
+    private void PublishStatus()
     {
-        if (_status == _told && Clock.GetElapsedTime(_toldAt) < SilenceMax) return;
-        (_told, _toldAt) = (_status, Clock.GetTimestamp());
-        _site.Meter.Show(_description.Name, _task.Number, _shown = _status);
+        if (_status == _published && Clock.GetElapsedTime(_publishedAt) < StatusIntervalMax) return;
+        (_published, _publishedAt) = (_status, Clock.GetTimestamp());
+        _site.Meter.Show(_description.Name, _task.Number, _metered = _status);
         var record = _site.Catalog.RecordOf(_task.NameIn(_description), _status with { Time = Clock.GetUtcNow(), Tasks = _task.Count });
         ((Task)_producer.SendAsync(record)).PipeTo(Self);
     }
@@ -144,7 +144,7 @@ internal sealed class ConnectorActor : ReceiveActor, IWithTimers, IDisposable
     private void OnStop()
     {
         Become(() => ReceiveAny(_ => { }));
-        Task.WhenAll(_end.CancelAsync(), _run).WaitAsync(Stop.Patience, Clock)
+        Task.WhenAll(_end.CancelAsync(), _run).WaitAsync(Stop.TimeLimit, Clock)
             .PipeTo(Self, success: () => PoisonPill.Instance, failure: _ => PoisonPill.Instance);
     }
 

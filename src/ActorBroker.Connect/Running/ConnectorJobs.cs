@@ -6,9 +6,9 @@ namespace ActorBroker.Connect.Running;
 
 /// <summary>Event: the result of a lag measurement.</summary>
 /// <param name="Linger">How long the connector deliberately holds records back.</param>
-/// <param name="Trouble">Why the measurement failed; null if it succeeded.</param>
+/// <param name="Error">Why the measurement failed; null if it succeeded.</param>
 internal sealed record Measured(
-    ConnectorLag? Lag, ImmutableDictionary<string, string>? Positions = null, TimeSpan Linger = default, string? Trouble = null)
+    ConnectorLag? Lag, ImmutableDictionary<string, string>? Positions = null, TimeSpan Linger = default, string? Error = null)
     : IDeadLetterSuppression
 {
     /// <summary>A topic setting has disabled the connector. It is reported as paused, because released clients know no other state.</summary>
@@ -16,14 +16,14 @@ internal sealed record Measured(
 }
 
 /// <summary>Invokes a connector's code. Each call creates a new instance, runs outside any actor, and redacts secrets from exceptions.</summary>
-internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription description, ConnectorTask task)
+internal sealed class ConnectorJobs(WorkerContext site, ConnectorDescription description, ConnectorTask task)
 {
-    private const int ReasonLettersMax = 2000;
+    private const int ReasonLengthMax = 2000;
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(30);
     private readonly SourceResources _resources = new(site, $"{description.Kind} {description.Name}");
 
     /// <summary>Runs the connector, or cleans up after it if its goal is deletion.</summary>
-    public async Task RunAsync(Action<Progressed> tell, CancellationToken ct)
+    public async Task RunAsync(Action<Progressed> onProgress, CancellationToken ct)
     {
         if (description.Goal == ConnectorGoal.Delete)
         {
@@ -42,7 +42,7 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
 
         await WithConnectorAsync(async (connector, common) =>
         {
-            await using var log = new ConnectorLog(site, description, common, tell, task);
+            await using var log = new ConnectorTransactions(site, description, common, onProgress, task);
             await log.TakeOverAsync(ct);
             await (connector is SourceConnector source
                 ? new SourceRun(source, common.Transforms, log, _resources).RunAsync(ct)
@@ -93,7 +93,7 @@ internal sealed class ConnectorJobs(WorkerSite site, ConnectorDescription descri
             var root = cause.GetBaseException().Message;
             var namesRoot = cause is ConnectorException || cause.Message.Contains(root, StringComparison.Ordinal);
             var reason = settings.WithoutSecrets(namesRoot ? cause.Message : $"{cause.Message}: {root}");
-            throw new ConnectorException(reason[..Math.Min(reason.Length, ReasonLettersMax)].ReplaceLineEndings(" "));
+            throw new ConnectorException(reason[..Math.Min(reason.Length, ReasonLengthMax)].ReplaceLineEndings(" "));
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed partial class RouteTemplate(string text)
     {
         if (Array.Find(Fields, name => valueOf(name) is null) is { } missing) return $"it has no {missing} for the route {text}";
         var target = Field().Replace(Fill(topic), found => Escape(valueOf(found.Groups[1].Value)!));
-        if (target is "" or "." or ".." || target.Length > TopicNameRule.LengthMax || OwnNames.HasPrefix(target))
+        if (target is "" or "." or ".." || target.Length > TopicNameRule.LengthMax || InternalNames.HasPrefix(target))
         {
             return $"the route {text} gives no valid name: it needs {TopicNameRule.Text}, and no __ at the start";
         }

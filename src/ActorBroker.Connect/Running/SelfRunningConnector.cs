@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Running;
 internal abstract class SelfRunningConnector : Connector
 {
     /// <param name="log">Has fenced all earlier runs.</param>
-    public abstract Task RunAsync(ConnectorLog log, CancellationToken ct);
+    public abstract Task RunAsync(ConnectorTransactions log, CancellationToken ct);
 
     public abstract Task<Measured> MeasureAsync(ImmutableDictionary<string, string> positions, CancellationToken ct);
 

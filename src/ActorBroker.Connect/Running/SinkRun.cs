@@ -10,9 +10,9 @@ namespace ActorBroker.Connect.Running;
 
 /// <summary>Consumes topics and delivers their records to a sink in batches.</summary>
 /// <remarks>Stored offsets: <c>orders-3</c>, the next offset; <c>writing orders-3</c>, the end of the repeatable batch in flight; <c>topic orders</c>, the ID of the topic that the offsets refer to; <c>tasks</c>, the task count that wrote them. All tasks share one set of entries, and each writes those of its partitions.</remarks>
-internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSettings common, ConnectorLog log)
+internal sealed class SinkRun(WorkerContext site, SinkConnector sink, CommonSettings common, ConnectorTransactions log)
 {
-    public const string WayBack = "`actorbroker connect offsets NAME --reset` starts over with the retained records";
+    public const string RecoveryAdvice = "`actorbroker connect offsets NAME --reset` starts over with the retained records";
     private const string Note = "note ";
 
     /// <summary>Marks offsets that began under release 1.0, which stored no task count.</summary>
@@ -64,7 +64,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         }
         catch (OffsetOutOfRangeException gone)
         {
-            throw new ConnectorException($"records of {gone.Partition} from offset {gone.Offset} on were deleted before they were read: {WayBack}", gone);
+            throw new ConnectorException($"records of {gone.Partition} from offset {gone.Offset} on were deleted before they were read: {RecoveryAdvice}", gone);
         }
     }
 
@@ -94,7 +94,7 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
         foreach (var (name, id) in topics.Select(topic => (IdOf(topic), $"{topic.Id}")))
         {
             if (!log.Positions.TryGetValue(name, out var known)) ids[name] = id;
-            else if (known != id) throw new ConnectorException($"{name} was deleted and created again, so the stored offsets refer to other records: {WayBack}");
+            else if (known != id) throw new ConnectorException($"{name} was deleted and created again, so the stored offsets refer to other records: {RecoveryAdvice}");
         }
 
         if (ids.Count > 0) await log.CommitAsync([], [], ids, 0, ct);
@@ -125,14 +125,14 @@ internal sealed class SinkRun(WorkerSite site, SinkConnector sink, CommonSetting
     {
         await using var consumer = Read(partitions);
         await using var feed = new Feed<Record>(consumer, _clock, ct);
-        for (var (lookedAt, idleRounds) = (_clock.GetTimestamp(), 0L); ;)
+        for (var (checkedAt, idleRounds) = (_clock.GetTimestamp(), 0L); ;)
         {
             var records = await CollectAsync(feed);
             if (records.Count == 0 && ++idleRounds % IdleRoundsMax == 0) await CheckAsync(partitions, ct);
-            if (_clock.GetElapsedTime(lookedAt) >= site.Options.MeasureInterval)
+            if (_clock.GetElapsedTime(checkedAt) >= site.Options.MeasureInterval)
             {
                 if (!partitions.ToHashSet().SetEquals(await FindPartitionsAsync(ct))) return;
-                lookedAt = _clock.GetTimestamp();
+                checkedAt = _clock.GetTimestamp();
             }
 
             // The consumer's position skips transaction markers, but never a record that is not yet delivered.

@@ -4,7 +4,7 @@ using ActorBroker.Client.Connectors;
 namespace ActorBroker.Connect.Running;
 
 /// <summary>Stores what a source created in another system. Unlike its offsets, this entry survives a reset.</summary>
-internal sealed class SourceResources(WorkerSite site, string connector)
+internal sealed class SourceResources(WorkerContext site, string connector)
 {
     /// <summary>The name under which the source finds the entry among its offsets.</summary>
     public const string Name = "resources";

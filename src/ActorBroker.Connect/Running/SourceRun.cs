@@ -4,7 +4,7 @@ using Record = ActorBroker.Client.ProducerRecord<byte[], byte[]>;
 namespace ActorBroker.Connect.Running;
 
 /// <summary>Transforms and encodes the batches of a source, and commits each in one transaction.</summary>
-internal sealed class SourceRun(SourceConnector source, Transforms transforms, ConnectorLog log, SourceResources resources)
+internal sealed class SourceRun(SourceConnector source, Transforms transforms, ConnectorTransactions log, SourceResources resources)
 {
     /// <summary>The prefix of the offsets <c>route TOPIC TARGET</c>, which record the targets of field-based routing.</summary>
     private const string RouteOffset = "route";

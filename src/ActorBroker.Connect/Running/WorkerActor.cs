@@ -11,19 +11,19 @@ namespace ActorBroker.Connect.Running;
 internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(2);
-    private readonly WorkerSite _site;
+    private readonly WorkerContext _site;
     private readonly ILoggingAdapter _log = Logging.GetLogger(Context.System, "connect");
     private readonly CancellationTokenSource _end = new();
     private readonly Dictionary<string, (string Revision, IActorRef Actor)> _running = [];
     private Dictionary<string, Work> _wanted = [];
     private ImmutableHashSet<int> _owned = [];
     private Task _membership = Task.CompletedTask;
-    private string? _lastTrouble;
+    private string? _lastError;
     private bool _isListing;
     private bool _isOutdated;
     private bool _isStopping;
 
-    public WorkerActor(WorkerSite site)
+    public WorkerActor(WorkerContext site)
     {
         _site = site;
         Receive<Join>(_ => OnJoin());
@@ -53,7 +53,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
     protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;
 
     /// <summary>Joins the group. A consumed record may be stale, so it only triggers a reload of the catalog.</summary>
-    private static async Task BeMemberAsync(WorkerSite site, IActorRef self, CancellationToken ct)
+    private static async Task BeMemberAsync(WorkerContext site, IActorRef self, CancellationToken ct)
     {
         var topic = await site.Catalog.Descriptions.EnsureAsync(ct);
         await site.Catalog.Statuses.EnsureAsync(ct);
@@ -141,20 +141,20 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
         }
         else if (listed.Connectors is null)
         {
-            Retry(new Changed(), listed.Trouble);
+            Retry(new Changed(), listed.Error);
         }
         else
         {
-            (_wanted, _lastTrouble) = (listed.Connectors.ToDictionary(), null);
+            (_wanted, _lastError) = (listed.Connectors.ToDictionary(), null);
             Reconcile();
         }
     }
 
-    private void Retry(object what, string trouble)
+    private void Retry(object what, string error)
     {
         if (_isStopping) return;
-        if (trouble != _lastTrouble) _log.Warning("Could not read the connector definitions; retrying: {0}", trouble);
-        _lastTrouble = trouble;
+        if (error != _lastError) _log.Warning("Could not read the connector definitions; retrying: {0}", error);
+        _lastError = error;
         Timers.StartSingleTimer(what, what, RetryPause);
     }
 
@@ -188,7 +188,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
         if (_isStopping && _running.Count == 0 && !_end.IsCancellationRequested)
         {
             _end.Cancel();
-            _membership.WaitAsync(Stop.Patience, _site.Options.Clock)
+            _membership.WaitAsync(Stop.TimeLimit, _site.Options.Clock)
                 .PipeTo(Self, success: () => PoisonPill.Instance, failure: _ => PoisonPill.Instance);
         }
     }
@@ -204,7 +204,7 @@ internal sealed class WorkerActor : ReceiveActor, IWithTimers, IDisposable
 
     private sealed record Assigned(ImmutableArray<TopicPartition> Partitions);
 
-    private sealed record Listed(IReadOnlyDictionary<string, Work>? Connectors, string Trouble);
+    private sealed record Listed(IReadOnlyDictionary<string, Work>? Connectors, string Error);
 
     private sealed record Left(string Reason);
 }

@@ -5,13 +5,13 @@ using ActorBroker.Client.Connectors;
 namespace ActorBroker.Connect.Running;
 
 /// <summary>The services that all connectors of a worker share.</summary>
-internal sealed record WorkerSite(BrokerClient Client, ConnectorCatalog Catalog, ConnectOptions Options, ConnectorMeter Meter);
+internal sealed record WorkerContext(BrokerClient Client, ConnectorCatalog Catalog, ConnectOptions Options, ConnectorMeter Meter);
 
 /// <summary>Command: end the work, then stop.</summary>
 internal sealed record Stop
 {
     /// <summary>Work that takes longer to stop is abandoned; its successor fences it.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(5);
 }
 
 /// <summary>Event: a connector was started.</summary>

@@ -35,7 +35,7 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
         if (await server.TryMapAsync(name, JsonNode.Parse(OwnMapping)!, ct) is { } refusal)
         {
             throw new ConnectorException($"index {name} has an unusable mapping for the field {Own}: "
-                + $"delete the index, and {SinkRun.WayBack}. {refusal}");
+                + $"delete the index, and {SinkRun.RecoveryAdvice}. {refusal}");
         }
     }
 
@@ -47,7 +47,7 @@ internal sealed class SearchIndex(SearchServer server, string name, IDictionary<
         var id = found is null ? null : (string?)found[name]?["settings"]?["index"]?["uuid"] ?? Alias;
         if (notes.TryGetValue(Note, out var known) && id != known && id != Alias)
         {
-            throw new ConnectorException($"the index {name} lacks what was written to it: it was deleted or replaced. {SinkRun.WayBack}");
+            throw new ConnectorException($"the index {name} lacks what was written to it: it was deleted or replaced. {SinkRun.RecoveryAdvice}");
         }
 
         if (found is null) return false;

@@ -21,19 +21,19 @@ internal sealed record BulkItem(int Status, string? Error, string? Reason)
 }
 
 /// <summary>The requests that Elasticsearch, from 7 on, and OpenSearch have in common.</summary>
-internal sealed class SearchServer(HttpPeer peer)
+internal sealed class SearchServer(RetryingHttpClient peer)
 {
-    private const int AnswerBytesMax = 256 * ByteSizes.MiB;
+    private const int ResponseBytesMax = 256 * ByteSizes.MiB;
     private const string Own = DocumentChange.OwnField;
 
     /// <summary>The field type that indexes JSON of any structure; null if the server has none, or does not say what it is.</summary>
     public string? JsonType { get; private set; }
 
-    public async Task GreetAsync(CancellationToken ct)
+    public async Task DetectVersionAsync(CancellationToken ct)
     {
         // A user who may write need not be allowed to monitor the cluster.
-        if (await SendAsync(HttpMethod.Get, "", null, ct) is not { Status: not 403 } answer) return;
-        var about = Read(answer, "there is no search server")["version"] as JsonObject;
+        if (await SendAsync(HttpMethod.Get, "", null, ct) is not { Status: not 403 } response) return;
+        var about = Read(response, "there is no search server")["version"] as JsonObject;
         if (!Version.TryParse($"{about?["number"]}".Split('-')[0], out var version)) return;
         JsonType = $"{about!["distribution"]}" == "opensearch" ? (version >= new Version(2, 7) ? "flat_object" : null)
             : $"{about["build_flavor"]}" is "default" or "serverless" && version >= new Version(7, 3) ? "flattened" : null;
@@ -41,24 +41,24 @@ internal sealed class SearchServer(HttpPeer peer)
 
     /// <returns>Aliases, mappings and settings of each index that has this name or alias; null if there is none.</returns>
     public async Task<JsonObject?> DescribeAsync(string index, CancellationToken ct) =>
-        await SendAsync(HttpMethod.Get, Uri.EscapeDataString(index), null, ct) is { Status: not 404 } answer
-            ? Read(answer, $"the index {index}, which the setting route can give another name, cannot be read")
+        await SendAsync(HttpMethod.Get, Uri.EscapeDataString(index), null, ct) is { Status: not 404 } response
+            ? Read(response, $"the index {index}, which the setting route can give another name, cannot be read")
             : null;
 
     /// <summary>Succeeds too if another task was first.</summary>
     public async Task CreateAsync(string index, JsonNode mapping, CancellationToken ct)
     {
-        var answer = await SendAsync(HttpMethod.Put, Uri.EscapeDataString(index), new JsonObject { ["mappings"] = mapping }, ct);
-        if (answer.Body.AsSpan().IndexOf("resource_already_exists_exception"u8) >= 0) return;
-        Read(answer, $"the index {index}, which the setting route can give another name, cannot be created");
+        var response = await SendAsync(HttpMethod.Put, Uri.EscapeDataString(index), new JsonObject { ["mappings"] = mapping }, ct);
+        if (response.Body.AsSpan().IndexOf("resource_already_exists_exception"u8) >= 0) return;
+        Read(response, $"the index {index}, which the setting route can give another name, cannot be created");
     }
 
     /// <returns>Why the mapping is invalid, or null if it was added.</returns>
     public async Task<string?> TryMapAsync(string index, JsonNode mapping, CancellationToken ct)
     {
-        var answer = await SendAsync(HttpMethod.Put, $"{Uri.EscapeDataString(index)}/_mapping", mapping, ct);
-        if (answer.Status == 400 && answer.Body.AsSpan().IndexOf("index_closed_exception"u8) < 0) return peer.Describe(answer);
-        Read(answer, $"the mapping of index {index} cannot be extended");
+        var response = await SendAsync(HttpMethod.Put, $"{Uri.EscapeDataString(index)}/_mapping", mapping, ct);
+        if (response.Status == 400 && response.Body.AsSpan().IndexOf("index_closed_exception"u8) < 0) return peer.Describe(response);
+        Read(response, $"the mapping of index {index} cannot be extended");
         return null;
     }
 
@@ -67,14 +67,14 @@ internal sealed class SearchServer(HttpPeer peer)
     {
         using var body = new MemoryStream();
         foreach (var lines in changes) body.Write(lines);
-        var answer = await SendAsync(HttpMethod.Post, "_bulk", body.ToArray(), "application/x-ndjson", ct);
-        if (answer.Status == 413)
+        var response = await SendAsync(HttpMethod.Post, "_bulk", body.ToArray(), "application/x-ndjson", ct);
+        if (response.Status == 413)
         {
             return changes.Length == 1 ? [new(413, "too_large", $"{body.Length} bytes are more than the server takes (http.max_content_length)")]
                 : [.. await BulkAsync(changes[..(changes.Length / 2)], ct), .. await BulkAsync(changes[(changes.Length / 2)..], ct)];
         }
 
-        return [.. Each(answer, "items", changes.Length, "documents are not written").Select(item => item!.AsObject().GetAt(0).Value!)
+        return [.. Each(response, "items", changes.Length, "documents are not written").Select(item => item!.AsObject().GetAt(0).Value!)
             .Select(item => new BulkItem((int)item["status"]!, (string?)item["error"]?["type"], (string?)item["error"]?["reason"]))];
     }
 
@@ -84,8 +84,8 @@ internal sealed class SearchServer(HttpPeer peer)
     {
         if (changes.Count == 0) return [];
         var wanted = new JsonObject { ["docs"] = new JsonArray([.. changes.Select(change => new JsonObject { ["_index"] = change.Index, ["_id"] = change.Id })]) };
-        var answer = await SendAsync(HttpMethod.Post, isOriginEnough ? $"_mget?_source_includes={Own}" : "_mget", wanted, ct);
-        return [.. Each(answer, "docs", changes.Count, "documents are not read").Select(found => (bool?)found!["found"] switch
+        var response = await SendAsync(HttpMethod.Post, isOriginEnough ? $"_mget?_source_includes={Own}" : "_mget", wanted, ct);
+        return [.. Each(response, "docs", changes.Count, "documents are not read").Select(found => (bool?)found!["found"] switch
         {
             null => throw new ConnectorException($"a document of the index {found["_index"]} is not read: {JsonText.TextOf(found["error"])}"),
             true when found["_source"] is null && !isOriginEnough => throw new ConnectorException($"the index {found["_index"]} keeps no _source, which unchanged fields are taken from: use one that does"),
@@ -97,28 +97,28 @@ internal sealed class SearchServer(HttpPeer peer)
     public async Task TruncateAsync(DocumentChange change, CancellationToken ct)
     {
         var (index, failure) = (Uri.EscapeDataString(change.Index), $"the index {change.Index} is not emptied");
-        var answer = await SendAsync(HttpMethod.Post, $"{index}/_refresh", null, ct);
-        if ((int?)Read(answer, failure)["_shards"]?["failed"] > 0) throw Failed(answer, failure);
-        answer = await SendAsync(HttpMethod.Post, $"{index}/_delete_by_query", JsonNode.Parse($$"""
+        var response = await SendAsync(HttpMethod.Post, $"{index}/_refresh", null, ct);
+        if ((int?)Read(response, failure)["_shards"]?["failed"] > 0) throw Failed(response, failure);
+        response = await SendAsync(HttpMethod.Post, $"{index}/_delete_by_query", JsonNode.Parse($$"""
             { "query": { "bool": { "filter": [{ "term": { "{{Own}}.origin": "{{change.Origin}}" } }, { "range": { "{{Own}}.offset": { "lt": {{change.Row.Record.Offset}} } } }] } } }
             """), ct);
-        var outcome = Read(answer, failure);
-        if ((bool?)outcome["timed_out"] == true || outcome["failures"] is JsonArray { Count: > 0 }) throw Failed(answer, failure);
+        var outcome = Read(response, failure);
+        if ((bool?)outcome["timed_out"] == true || outcome["failures"] is JsonArray { Count: > 0 }) throw Failed(response, failure);
     }
 
-    private JsonArray Each(HttpAnswer answer, string name, int count, string failure) =>
-        Read(answer, failure)[name] is JsonArray all && all.Count == count ? all : throw Failed(answer, $"{failure}, as {count} {name} are expected");
+    private JsonArray Each(HttpResponse response, string name, int count, string failure) =>
+        Read(response, failure)[name] is JsonArray all && all.Count == count ? all : throw Failed(response, $"{failure}, as {count} {name} are expected");
 
-    private JsonObject Read(HttpAnswer answer, string failure) => answer.IsCut ? throw Failed(answer, $"{failure}, as the response has more than {AnswerBytesMax} bytes")
-        : (answer.IsSuccess ? JsonText.ObjectOf(answer.Body, out _) : null) ?? throw Failed(answer, failure);
+    private JsonObject Read(HttpResponse response, string failure) => response.IsTruncated ? throw Failed(response, $"{failure}, as the response has more than {ResponseBytesMax} bytes")
+        : (response.IsSuccess ? JsonText.ObjectOf(response.Body, out _) : null) ?? throw Failed(response, failure);
 
-    private ConnectorException Failed(HttpAnswer answer, string failure) => new($"{failure}: {peer.Describe(answer)}");
+    private ConnectorException Failed(HttpResponse response, string failure) => new($"{failure}: {peer.Describe(response)}");
 
-    private Task<HttpAnswer> SendAsync(HttpMethod method, string path, JsonNode? body, CancellationToken ct) =>
+    private Task<HttpResponse> SendAsync(HttpMethod method, string path, JsonNode? body, CancellationToken ct) =>
         SendAsync(method, path, body is null ? null : JsonText.BytesOf(body), "application/json", ct);
 
-    private Task<HttpAnswer> SendAsync(HttpMethod method, string path, byte[]? body, string type, CancellationToken ct) => peer.SendAsync(
+    private Task<HttpResponse> SendAsync(HttpMethod method, string path, byte[]? body, string type, CancellationToken ct) => peer.SendAsync(
         () => new(method, $"{peer.Address.GetLeftPart(UriPartial.Path).TrimEnd('/')}/{path}") { Content = body is null ? null : new ByteArrayContent(body) { Headers = { ContentType = new(type) } } },
-        AnswerBytesMax,
+        ResponseBytesMax,
         ct);
 }

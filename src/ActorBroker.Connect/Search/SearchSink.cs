@@ -20,26 +20,26 @@ internal sealed class SearchSink : SinkConnector
     private readonly string _lineage;
     private readonly HashSet<string> _masked;
     private readonly BrokerAdmin _admin;
-    private readonly HttpPeer _peer;
+    private readonly RetryingHttpClient _peer;
     private readonly SearchServer _server;
     private readonly Dictionary<string, Guid> _topicIds = [];
 
     public SearchSink(ConnectorContext context)
     {
-        (_admin, _peer) = (context.Client.Admin, new HttpPeer(context, "to"));
+        (_admin, _peer) = (context.Client.Admin, new RetryingHttpClient(context, "to"));
         (_server, _lineage) = (new SearchServer(_peer), context.Lineage);
         var renamed = context.Settings.Section("rename");
         _masked = [.. context.Settings.List("mask").Select(name => renamed.GetValueOrDefault(name, name))];
     }
 
-    public override Task OpenAsync(CancellationToken ct) => _server.GreetAsync(ct);
+    public override Task OpenAsync(CancellationToken ct) => _server.DetectVersionAsync(ct);
 
     public override async Task WriteAsync(SinkBatch batch, CancellationToken ct)
     {
         List<DocumentChange> whole = [], partial = [];
         HashSet<(string, string)> touched = [];
         Dictionary<string, SearchIndex> indexes = [];
-        foreach (var row in batch.Rows().Select(row => row.Sparing(Reserved)))
+        foreach (var row in batch.Rows().Select(row => row.RenameReserved(Reserved)))
         {
             if (await AdmitAsync(row, batch, indexes, ct) is not { } change) continue;
             if (row.Action == RowAction.Truncate)
@@ -145,7 +145,7 @@ internal sealed class SearchSink : SinkConnector
                 var refusal = $"the index {change.Index} at {_peer} answers {item.Status} {item.Error}: {item.Reason}";
                 if (item.Error == "version_conflict_engine_exception") late.Add(change);
                 else if (item.IsFaultOf(change.Row)) batch.Reject(change.Row.Record, refusal);
-                else if (HttpAnswer.MayPass(item.Status) && attempt < _peer.Retries) open.Add(change);
+                else if (HttpResponse.IsRetriable(item.Status) && attempt < _peer.Retries) open.Add(change);
                 else throw new ConnectorException(refusal);
             }
         }

@@ -68,7 +68,7 @@ internal sealed class SqlSink : SinkConnector
     {
         var notes = batch.Notes.ToDictionary();
         await _target.BeginAsync(isShared ? batch.Starts.Keys : null, ct);
-        foreach (var partition in batch.Rows().Select(row => row.Sparing(_reserved)).GroupBy(row => row.Record.TopicPartition))
+        foreach (var partition in batch.Rows().Select(row => row.RenameReserved(_reserved)).GroupBy(row => row.Record.TopicPartition))
         {
             // A rejection is remembered until its dead letter is committed.
             var (next, json) = await ReadAsync($"{partition.Key}", ct);

@@ -30,7 +30,7 @@ internal sealed class TableHistory
             || (Columns.Count > 0 && !shape.Columns.Contains(SqlTable.Origin)))
         {
             throw new ConnectorException($"the table {_table} lacks what was written to it: it was dropped, "
-                + $"or the database is a different one or was restored to an earlier state. {SinkRun.WayBack}");
+                + $"or the database is a different one or was restored to an earlier state. {SinkRun.RecoveryAdvice}");
         }
 
         if (Read("key") is { Count: > 0 } key && !key.SetEquals(shape.Key) && rows.Length > 0
@@ -43,7 +43,7 @@ internal sealed class TableHistory
         if (Columns.Except(shape.Columns).FirstOrDefault(name => rows.Any(row => row.Fields.ContainsKey(name))) is { } dropped)
         {
             throw new ConnectorException($"column {dropped} of table {_table} was dropped or renamed, and the records still have it: "
-                + $"add it again, or use the settings pick or rename. {SinkRun.WayBack}");
+                + $"add it again, or use the settings pick or rename. {SinkRun.RecoveryAdvice}");
         }
     }
 

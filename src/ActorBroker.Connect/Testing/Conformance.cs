@@ -8,7 +8,7 @@ namespace ActorBroker.Connect.Testing;
 /// <see cref="ConnectorException"/>.</summary>
 public static class Conformance
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     /// <summary>Checks that a source restarted after each batch emits the same records as an uninterrupted one, and ends without
     /// lag.</summary>
@@ -16,7 +16,7 @@ public static class Conformance
     /// <param name="recordCount">The number of records in the source, which must be enough for several batches.</param>
     public static async Task CheckSourceAsync(Func<SourceConnector> create, int recordCount)
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(TimeLimit);
         List<string> whole = [], pieces = [];
         Dictionary<string, string> positions = [];
         await ReadAsync(create, [], whole, recordCount, limit.Token);
@@ -34,7 +34,7 @@ public static class Conformance
     /// <param name="look">Returns the target's whole content as text.</param>
     public static async Task CheckSinkAsync(Func<SinkConnector> create, Func<Task<string>> look)
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(TimeLimit);
         var partition = new TopicPartition("conformance", 0);
         byte[]?[] values = [[.. """{"n":1}"""u8], [.. """{"n":2}"""u8], [0xff], [.. """{"n":3,"more":"text"}"""u8], null, [.. """{"n":4}"""u8]];
         var records = values.Select((value, offset) => new ConsumeResult<byte[], byte[]>(partition, new Offset(offset), 0, [(byte)('a' + (offset % 3))], value!, [], default)).ToArray();

@@ -104,7 +104,7 @@ internal sealed class CsvSample
         }
 
         throw new FormatException(
-            $"begins with {Misfit.Excerpt(first.Text)}, which may be its header or a title: " +
+            $"begins with {TypeMismatch.Excerpt(first.Text)}, which may be its header or a title: " +
             $"give the header's row, such as {first.Number} or {candidate.Number}, with {_options.Prefix}header-row");
     }
 

@@ -12,12 +12,12 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
 
     private readonly ReadOnlyMemory<byte> _frame = frame;
     private readonly ReadOnlySpan<byte> _bytes = frame.Span;
-    private int _at;
+    private int _position;
 
     public WireError Error { get; private set; }
 
     /// <summary>The number of unread bytes. Some clients append bytes to their requests, which are ignored.</summary>
-    public readonly int Remaining => _bytes.Length - _at;
+    public readonly int Remaining => _bytes.Length - _position;
 
     /// <summary>
     /// The byte length of the longest string read. Compact strings can be too long for older versions and for internal topic records.
@@ -25,7 +25,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
     public int LongestString { get; private set; }
 
     /// <summary>The number of bytes read.</summary>
-    public readonly int Position => _at;
+    public readonly int Position => _position;
 
     public bool ReadBool() => Take(1, out var field) && field[0] != 0;
 
@@ -109,7 +109,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
 
         if (length < 0)
         {
-            return Absent(length) ? null : "";
+            return IsNullLength(length) ? null : "";
         }
 
         LongestString = Math.Max(LongestString, length);
@@ -135,10 +135,10 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         if (length < 0)
         {
             // The cast matters: a bare null would become empty memory by way of a null array.
-            return Absent(length) ? (ReadOnlyMemory<byte>?)null : ReadOnlyMemory<byte>.Empty;
+            return IsNullLength(length) ? (ReadOnlyMemory<byte>?)null : ReadOnlyMemory<byte>.Empty;
         }
 
-        var start = _at;
+        var start = _position;
         return Take(length, out _) ? _frame.Slice(start, length) : ReadOnlyMemory<byte>.Empty;
     }
 
@@ -150,7 +150,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         var count = isFlexible ? ReadCompactLength() : ReadInt32();
         if (count < 0)
         {
-            return Absent(count) ? -1 : 0;
+            return IsNullLength(count) ? -1 : 0;
         }
 
         return count <= Remaining / elementBytesMin ? count : Fail(WireError.CountExceedsFrame);
@@ -179,7 +179,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
     {
         var tag = ReadUnsignedVarInt();
         var size = ReadUnsignedVarInt();
-        end = _at;
+        end = _position;
         if (Error != WireError.None)
         {
             return -1;
@@ -197,7 +197,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
             return -1;
         }
 
-        end = _at + (int)size;
+        end = _position + (int)size;
         return (int)tag;
     }
 
@@ -206,15 +206,15 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
     {
         if (Error == WireError.None)
         {
-            Check.That(end >= _at && end <= _bytes.Length);
-            _at = end;
+            Check.That(end >= _position && end <= _bytes.Length);
+            _position = end;
         }
     }
 
     /// <summary>Checks that a known tagged field has ended at its declared size.</summary>
     public void ExpectAt(int end)
     {
-        if (Error == WireError.None && _at != end)
+        if (Error == WireError.None && _position != end)
         {
             Fail(WireError.TagSizeMismatch);
         }
@@ -240,7 +240,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
             Error = error;
         }
 
-        _at = _bytes.Length;
+        _position = _bytes.Length;
         return 0;
     }
 
@@ -251,7 +251,7 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
         return raw > int.MaxValue ? Fail(WireError.EndOfFrame) : Error == WireError.None ? (int)raw - 1 : 0;
     }
 
-    private bool Absent(int length)
+    private bool IsNullLength(int length)
     {
         if (length == -1)
         {
@@ -264,15 +264,15 @@ public ref struct WireReader(ReadOnlyMemory<byte> frame)
 
     private bool Take(int count, out ReadOnlySpan<byte> field)
     {
-        if (Error != WireError.None || count > _bytes.Length - _at)
+        if (Error != WireError.None || count > _bytes.Length - _position)
         {
             Fail(WireError.EndOfFrame);
             field = default;
             return false;
         }
 
-        field = _bytes.Slice(_at, count);
-        _at += count;
+        field = _bytes.Slice(_position, count);
+        _position += count;
         return true;
     }
 }

@@ -19,7 +19,7 @@ public sealed class WireWriter : IDisposable
     private WireWriter? _tagWriter;
     private byte[] _chunk = [];
     private int _sealed;
-    private int _at;
+    private int _position;
 
     /// <summary>Bytes written, spliced ones included.</summary>
     public int Length { get; private set; }
@@ -31,9 +31,9 @@ public sealed class WireWriter : IDisposable
     public void AddTo(List<ReadOnlyMemory<byte>> segments)
     {
         ArgumentNullException.ThrowIfNull(segments);
-        if (_segments is null && _at > 0)
+        if (_segments is null && _position > 0)
         {
-            segments.Add(_chunk.AsMemory(0, _at));
+            segments.Add(_chunk.AsMemory(0, _position));
         }
         else
         {
@@ -204,7 +204,7 @@ public sealed class WireWriter : IDisposable
         _filled?.Clear();
         _segments?.Clear();
         _chunk = [];
-        (_sealed, _at, Length) = (0, 0, 0);
+        (_sealed, _position, Length) = (0, 0, 0);
     }
 
     public void Dispose() => Reset();
@@ -217,18 +217,18 @@ public sealed class WireWriter : IDisposable
             target = target[segment.Length..];
         }
 
-        _chunk.AsSpan(_sealed.._at).CopyTo(target);
+        _chunk.AsSpan(_sealed.._position).CopyTo(target);
     }
 
     private Span<byte> Reserve(int count)
     {
-        if (count > _chunk.Length - _at)
+        if (count > _chunk.Length - _position)
         {
             BeginChunk(count);
         }
 
-        var field = _chunk.AsSpan(_at, count);
-        _at += count;
+        var field = _chunk.AsSpan(_position, count);
+        _position += count;
         Length += count;
         return field;
     }
@@ -244,17 +244,17 @@ public sealed class WireWriter : IDisposable
         }
 
         _chunk = ArrayPool<byte>.Shared.Rent(Math.Max(size, bytesMin));
-        (_sealed, _at) = (0, 0);
+        (_sealed, _position) = (0, 0);
     }
 
     /// <returns>The segments, including all bytes written so far.</returns>
     private List<ReadOnlyMemory<byte>> Seal()
     {
         _segments ??= [];
-        if (_at > _sealed)
+        if (_position > _sealed)
         {
-            _segments.Add(_chunk.AsMemory(_sealed, _at - _sealed));
-            _sealed = _at;
+            _segments.Add(_chunk.AsMemory(_sealed, _position - _sealed));
+            _sealed = _position;
         }
 
         return _segments;

@@ -91,7 +91,7 @@ public static class CopiedBatches
 
         if (delayed.Type == ControlType.Released)
         {
-            return delayed.Value.Length == ReleaseNote.Bytes && ReleaseNote.Read(delayed.Value).Destination < Destination.Nowhere;
+            return delayed.Value.Length == ReleaseMarker.Bytes && ReleaseMarker.Read(delayed.Value).Destination < Destination.Nowhere;
         }
 
         for (var rest = delayed.Entries; !rest.IsEmpty;)

@@ -30,7 +30,7 @@ internal static class PayloadScan
         return scan.Error != BatchError.None ? scan.Error : error;
     }
 
-    private sealed class Target<TVisitor>(RecordScan<TVisitor> scan) : IPlainTarget where TVisitor : struct, IRecordVisitor
+    private sealed class Target<TVisitor>(RecordScan<TVisitor> scan) : IDecompressionSink where TVisitor : struct, IRecordVisitor
     {
         private RecordScan<TVisitor> _scan = scan;
 

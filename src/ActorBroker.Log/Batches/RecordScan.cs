@@ -71,7 +71,7 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
     {
         while (_recordsLeft > 0)
         {
-            if (TryReadUsual(piece, ref at, out var timestampDelta, out var offsetDelta, out var hasKey))
+            if (TryReadSimple(piece, ref at, out var timestampDelta, out var offsetDelta, out var hasKey))
             {
                 if (!Visit(offsetDelta, timestampDelta, hasKey)) return false;
                 continue;
@@ -88,7 +88,7 @@ internal struct RecordScan<TVisitor>(BatchView batch, TVisitor visitor) where TV
     }
 
     /// <summary>The fast path for a record with short lengths and no headers. Returns false if the general parser is needed.</summary>
-    private static bool TryReadUsual(ReadOnlySpan<byte> piece, ref int at, out int timestampDelta, out int offsetDelta, out bool hasKey)
+    private static bool TryReadSimple(ReadOnlySpan<byte> piece, ref int at, out int timestampDelta, out int offsetDelta, out bool hasKey)
     {
         (timestampDelta, offsetDelta, hasKey) = (0, 0, false);
         var next = at;

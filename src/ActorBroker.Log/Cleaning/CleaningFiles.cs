@@ -16,7 +16,7 @@ internal sealed class CleaningFiles(ILogFiles files, string folder)
     private string SwapPath => Path.Combine(folder, SwapName);
 
     /// <summary>Completes or discards an interrupted swap. Must run before anything else reads the log's files.</summary>
-    public void Settle()
+    public void Recover()
     {
         if (!files.FolderExists(Folder)) return;
         if (Checkpoint.Read(files, SwapPath, CheckpointKind.Swap, 2, out _) is [var first, var end])
@@ -34,7 +34,7 @@ internal sealed class CleaningFiles(ILogFiles files, string folder)
 
     /// <summary>Durably swaps in the compacted segment.</summary>
     /// <param name="covered">The base offsets of the replaced segments. The first is also that of the new segment.</param>
-    public void PutInPlace(IReadOnlyList<Offset> covered, Offset end)
+    public void Swap(IReadOnlyList<Offset> covered, Offset end)
     {
         var first = covered[0];
         if (covered.Count > 1) files.Replace(SwapPath, Checkpoint.Encode(CheckpointKind.Swap, first.Value, end.Value));

@@ -8,12 +8,12 @@ internal readonly record struct CleaningPlan(Offset From, Offset To, Offset Tomb
 {
     /// <param name="stable">The first offset that is uncommitted or belongs to an open transaction.</param>
     /// <returns>Null if no compaction is due.</returns>
-    public static CleaningPlan? Of(SegmentList segments, CleanMarks marks, Offset stable, CleaningRules rules, UpkeepTime time)
+    public static CleaningPlan? Of(SegmentList segments, CleanerCheckpoint marks, Offset stable, CleaningRules rules, UpkeepTime time)
     {
         var from = Offset.Max(marks.To, segments.First.BaseOffset);
         var dirty = DirtyPart.Of(segments, from, stable, rules, time);
         var tombstonesEnd = Offset.Min(marks.CleanFor(rules.TombstoneRetention, time), rules.TombstonesMax);
-        if (dirty.IsWorthIt(rules, time.DeletionMs)) return new CleaningPlan(from, dirty.End, tombstonesEnd);
+        if (dirty.NeedsCompaction(rules, time.DeletionMs)) return new CleaningPlan(from, dirty.End, tombstonesEnd);
         var hasExpiredTombstones = marks.FirstTombstone != Offset.None && marks.FirstTombstone < tombstonesEnd;
         return hasExpiredTombstones ? new CleaningPlan(from, from, tombstonesEnd) : null;
     }

@@ -30,7 +30,7 @@ internal readonly record struct DirtyPart(Offset End, long Bytes, long CleanByte
         return part;
     }
 
-    public bool IsWorthIt(CleaningRules rules, long nowMs)
+    public bool NeedsCompaction(CleaningRules rules, long nowMs)
     {
         if (Bytes <= 0) return false;
         var dirtyRatio = (double)Bytes / (Bytes + CleanBytes);

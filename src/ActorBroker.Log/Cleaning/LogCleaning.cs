@@ -51,7 +51,7 @@ public sealed class LogCleaning
         var index = _segments.IndexOf(Offset.Max(_at, _segments.First.BaseOffset));
         if (_segments[index].BaseOffset >= End || index == _segments.Count - 1) return null;
         _group.Clear();
-        for (var i = index; i < index + CountTogether(index); i++) _group.Add(_segments[i]);
+        for (var i = index; i < index + CountSegmentsToMerge(index); i++) _group.Add(_segments[i]);
         _folder.Clear();
         var (first, nowMs) = (_group[0].BaseOffset, _nowMs());
         return new RewriteStep(
@@ -89,7 +89,7 @@ public sealed class LogCleaning
     }
 
     /// <summary>The number of small segments to merge. Skips a merge that would mostly copy one large segment.</summary>
-    private int CountTogether(int index)
+    private int CountSegmentsToMerge(int index)
     {
         var (count, bytes, largest) = (0, 0L, 0L);
         for (var i = index; i < _segments.Count - 1 && _segments[i].BaseOffset < End; i++)

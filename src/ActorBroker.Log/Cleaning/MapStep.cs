@@ -26,7 +26,7 @@ internal sealed class MapStep : CleaningStep
         while (_position < enough && walk.MoveNext() && walk.ReadWhole())
         {
             var batch = walk.Current;
-            if (batch.NextOffset > _from && !Note(batch))
+            if (batch.NextOffset > _from && !MapKeys(batch))
             {
                 IsStopped = true;
                 return false;
@@ -41,7 +41,7 @@ internal sealed class MapStep : CleaningStep
 
     public override void Dispose() => _segment.Dispose();
 
-    private bool Note(BatchView batch)
+    private bool MapKeys(BatchView batch)
     {
         if (batch.IsControl || _aborted.Has(batch)) return true;
 

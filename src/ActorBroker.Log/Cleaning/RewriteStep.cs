@@ -71,8 +71,8 @@ internal sealed class RewriteStep(IReadOnlyList<SealedFile> segments, RecordFilt
         var isAborted = filter.IsAborted(batch);
         using var records = new RecordReader(batch);
         var firstTombstone = Offset.None;
-        var (kept, left) = isAborted ? (0, batch.RecordCount) : Count(records, out firstTombstone);
-        if (kept + left < batch.RecordCount || left == 0)
+        var (kept, removed) = isAborted ? (0, batch.RecordCount) : Count(records, out firstTombstone);
+        if (kept + removed < batch.RecordCount || removed == 0)
         {
             // Keep the batch unchanged if all records are retained or it is unreadable.
             _cleaned?.Keep(batch.Bytes, isLast);
@@ -116,14 +116,14 @@ internal sealed class RewriteStep(IReadOnlyList<SealedFile> segments, RecordFilt
     /// <summary>Counts retained and removed records. The sum is below the record count if the batch is unreadable.</summary>
     private (int Kept, int Left) Count(RecordReader records, out Offset firstTombstone)
     {
-        var (kept, left) = (0, 0);
+        var (kept, removed) = (0, 0);
         firstTombstone = Offset.None;
         while (records.MoveNext())
         {
             var record = records.Current;
             if (!filter.Keeps(record))
             {
-                left++;
+                removed++;
                 continue;
             }
 
@@ -131,6 +131,6 @@ internal sealed class RewriteStep(IReadOnlyList<SealedFile> segments, RecordFilt
             if (record.Value.IsNull && firstTombstone == Offset.None) firstTombstone = record.Offset;
         }
 
-        return (kept, left);
+        return (kept, removed);
     }
 }

@@ -76,7 +76,7 @@ internal sealed class IndexFolder(ILogFiles files, string logFolder)
     }
 
     /// <summary>Forces a rebuild when the log is next opened.</summary>
-    public void Distrust() => files.DeleteFile(StatePath);
+    public void Invalidate() => files.DeleteFile(StatePath);
 
     /// <summary>Leaves an empty folder.</summary>
     public void Clear()
@@ -87,7 +87,7 @@ internal sealed class IndexFolder(ILogFiles files, string logFolder)
 
     public void Delete()
     {
-        Distrust();
+        Invalidate();
         files.DeleteFolder(_folder);
         _obsolete.Clear();
     }

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace ActorBroker.Log.Delayed;
 
-/// <summary>A view of a control batch that holds (<see cref="HeldBatchWriter"/>) or releases (<see cref="ReleaseNote"/>) delayed records.</summary>
+/// <summary>A view of a control batch that holds (<see cref="HeldBatchWriter"/>) or releases (<see cref="ReleaseMarker"/>) delayed records.</summary>
 internal readonly ref struct WaitingBatch
 {
     public const int HeldFrontBytes = 10;

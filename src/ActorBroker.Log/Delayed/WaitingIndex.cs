@@ -71,7 +71,7 @@ internal sealed class WaitingIndex(IndexFolder folder, long seed) : IDisposable
     public void Abort(long producerId) => _uncommitted.Remove(producerId);
 
     /// <returns>The number of released records.</returns>
-    public int Release(in ReleaseNote note)
+    public int Release(in ReleaseMarker note)
     {
         var (queue, taken, before) = (QueueOf(note.Destination), TakenOf(note.Destination), Count);
         while (queue.TryPeek(out var first) && first.CompareTo(note.Last) <= 0)

@@ -37,7 +37,7 @@ public sealed class WaitingRecords : IDisposable
     /// <summary>No batch from this offset on holds or releases delayed records.</summary>
     private Offset _lastEnd;
     private long _unsavedBytes;
-    private (Offset Oldest, Offset Seen)? _letGo;
+    private (Offset Oldest, Offset Seen)? _pendingTrim;
 
     private WaitingRecords(PartitionLog log, ILogFiles files, TimeProvider clock, Offset kept)
     {
@@ -53,7 +53,7 @@ public sealed class WaitingRecords : IDisposable
     public Offset Kept { get; private set; }
 
     /// <summary><see cref="Kept"/> rises when the log is flushed.</summary>
-    public bool NeedsFlush => _letGo is { } letGo && _log.Offsets.Flushed < letGo.Seen;
+    public bool NeedsFlush => _pendingTrim is { } letGo && _log.Offsets.Flushed < letGo.Seen;
 
     private string FilePath => Path.Combine(_log.Folder, FileName);
 
@@ -68,7 +68,7 @@ public sealed class WaitingRecords : IDisposable
             // The log was reset, or an unclean leader election truncated committed records.
             Keep(_log.Offsets.Start);
             _lastEnd = _log.StagedEnd;
-            BeginAnew();
+            ResetIndex();
         }
 
         var (before, budget) = (_seen, StepBytes);
@@ -93,7 +93,7 @@ public sealed class WaitingRecords : IDisposable
     public bool IsReadyIn(LeaderEpoch epoch, out byte[]? closing)
     {
         var isReady = _seen >= _log.Offsets.End || _log.EpochAt(_seen) == epoch;
-        closing = isReady || _log.StagedEnd > _log.Offsets.HighWatermark ? null : default(ReleaseNote).ToBatch(isFollowed: false, NowMs());
+        closing = isReady || _log.StagedEnd > _log.Offsets.HighWatermark ? null : default(ReleaseMarker).ToBatch(isFollowed: false, NowMs());
         return isReady;
     }
 
@@ -123,7 +123,7 @@ public sealed class WaitingRecords : IDisposable
         }
 
         ArrayPool<byte>.Shared.Return(buffer);
-        var note = new ReleaseNote(destination, taken[^1], _seen).ToBatch(isFollowed: destination == Destination.Partition && batch.Count > 0, nowMs);
+        var note = new ReleaseMarker(destination, taken[^1], _seen).ToBatch(isFollowed: destination == Destination.Partition && batch.Count > 0, nowMs);
         return new Release(note, batch.Count == 0 ? null : batch.ToArray(), batch.Count, taken.Count - batch.Count, queue.FirstDueMs <= nowMs);
     }
 
@@ -133,9 +133,9 @@ public sealed class WaitingRecords : IDisposable
     /// <summary>Starts freeing memory and the part of the log that has no delayed records left. Call periodically.</summary>
     public void BeginLetGo()
     {
-        _letGo = (_index.Oldest == Offset.None ? _seen : _index.Oldest, _seen);
+        _pendingTrim = (_index.Oldest == Offset.None ? _seen : _index.Oldest, _seen);
         if (_unsavedBytes == 0) _index.Shrink();
-        _index.Cancelled.ForgetBefore(_letGo.Value.Oldest);
+        _index.Cancelled.ForgetBefore(_pendingTrim.Value.Oldest);
         Save();
     }
 
@@ -143,8 +143,8 @@ public sealed class WaitingRecords : IDisposable
     /// <returns>False if it was not begun or a flush is still needed.</returns>
     public bool TryLetGo()
     {
-        if (_letGo is not { } letGo || NeedsFlush) return false;
-        _letGo = null;
+        if (_pendingTrim is not { } letGo || NeedsFlush) return false;
+        _pendingTrim = null;
         if (letGo.Oldest == letGo.Seen && letGo.Seen >= Offset.Min(_lastEnd, _log.StagedEnd))
         {
             Dispose();
@@ -162,7 +162,7 @@ public sealed class WaitingRecords : IDisposable
     }
 
     /// <summary>Invalidates the index for the next time the log is opened. Call after a disk failure.</summary>
-    public void Distrust() => _folder.Distrust();
+    public void Distrust() => _folder.Invalidate();
 
     public void Dispose() => _index.Dispose();
 
@@ -172,7 +172,7 @@ public sealed class WaitingRecords : IDisposable
         var kept = Checkpoint.Read(files, Path.Combine(log.Folder, FileName), CheckpointKind.Waiting, 1, out var isDamaged);
         if (kept is null && !isDamaged) return null;
         var waiting = new WaitingRecords(log, files, clock, Offset.Max(new Offset(kept?[0] ?? 0), log.Offsets.Start));
-        if (!waiting.TryLoad()) waiting.BeginAnew();
+        if (!waiting.TryLoad()) waiting.ResetIndex();
         return waiting;
     }
 
@@ -184,7 +184,7 @@ public sealed class WaitingRecords : IDisposable
         {
             // Start at the high watermark, because uncommitted batches may be truncated and replaced.
             var waiting = new WaitingRecords(log, files, clock, log.Offsets.HighWatermark);
-            waiting.BeginAnew();
+            waiting.ResetIndex();
             waiting.Keep(waiting.Kept);
             log.Waiting = waiting;
         }
@@ -219,11 +219,11 @@ public sealed class WaitingRecords : IDisposable
         }
     }
 
-    private void BeginAnew()
+    private void ResetIndex()
     {
         _index.Dispose();
         _folder.Clear();
-        (_index, _seen, _seenEpoch, _letGo) = (new WaitingIndex(_folder, _clock.GetTimestamp()), Kept, LeaderEpoch.None, null);
+        (_index, _seen, _seenEpoch, _pendingTrim) = (new WaitingIndex(_folder, _clock.GetTimestamp()), Kept, LeaderEpoch.None, null);
     }
 
     private void Keep(Offset from)
@@ -264,7 +264,7 @@ public sealed class WaitingRecords : IDisposable
             if (_log.EpochAt(batch.BaseOffset + 1) != batch.Epoch) return true;
         }
 
-        if (waiting.Type == ControlType.Released) budget -= _index.Release(ReleaseNote.Read(waiting.Value)) * WaitingRecord.Bytes;
+        if (waiting.Type == ControlType.Released) budget -= _index.Release(ReleaseMarker.Read(waiting.Value)) * WaitingRecord.Bytes;
         else if (waiting.ProducerId >= 0) _index.HoldBack(waiting.ProducerId, batch.BaseOffset);
         else _index.Hold(batch, waiting, position, batch.BaseOffset, batch.MaxTimestamp);
         return true;

@@ -58,7 +58,7 @@ internal sealed class EpochHistory(ILogFiles files, string folder)
     public void TruncateTo(Offset end) => IsDirty |= _entries.RemoveAll(entry => entry.Start >= end) > 0;
 
     /// <summary>Removes epochs below the new log start offset, except that of the preceding record, which replicas use to detect divergence.</summary>
-    public void LiftStart(Offset start)
+    public void AdvanceStart(Offset start)
     {
         var before = start + -1;
         var covering = _entries.FindLastIndex(entry => entry.Start <= before);

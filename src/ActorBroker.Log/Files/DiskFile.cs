@@ -18,14 +18,14 @@ internal sealed class DiskFile : ILogFile
     public DiskFile(string path, SafeFileHandle handle, bool isDurable, OpenFiles open)
     {
         (Path, _handle, _isDurable, _open) = (path, handle, isDurable, open);
-        Place = new LinkedListNode<DiskFile>(this);
+        ListNode = new LinkedListNode<DiskFile>(this);
         open.Add(this);
     }
 
     public string Path { get; }
 
     /// <summary>Owner: <see cref="OpenFiles"/>.</summary>
-    public LinkedListNode<DiskFile> Place { get; }
+    public LinkedListNode<DiskFile> ListNode { get; }
 
     public long Length
     {
@@ -39,9 +39,9 @@ internal sealed class DiskFile : ILogFile
                     handle = Handle();
                     return RandomAccess.GetLength(handle);
                 }
-                catch (Exception cause) when (IsRefusal(cause))
+                catch (Exception cause) when (IsIOFailure(cause))
                 {
-                    if (!IsResting(handle)) throw DiskFiles.Refusal("get the length of", Path, cause);
+                    if (!WasEvicted(handle)) throw DiskFiles.ToLogException("get the length of", Path, cause);
                 }
             }
         }
@@ -59,9 +59,9 @@ internal sealed class DiskFile : ILogFile
                     handle = Handle();
                     return new DateTimeOffset(File.GetLastWriteTimeUtc(handle)).ToUnixTimeMilliseconds();
                 }
-                catch (Exception cause) when (IsRefusal(cause))
+                catch (Exception cause) when (IsIOFailure(cause))
                 {
-                    if (!IsResting(handle)) throw DiskFiles.Refusal("get the modification time of", Path, cause);
+                    if (!WasEvicted(handle)) throw DiskFiles.ToLogException("get the modification time of", Path, cause);
                 }
             }
         }
@@ -80,9 +80,9 @@ internal sealed class DiskFile : ILogFile
                 if (read == 0) break;
                 total += read;
             }
-            catch (Exception cause) when (IsRefusal(cause))
+            catch (Exception cause) when (IsIOFailure(cause))
             {
-                if (!IsResting(handle)) throw DiskFiles.Refusal($"read {buffer.Length} bytes at {position} of", Path, cause);
+                if (!WasEvicted(handle)) throw DiskFiles.ToLogException($"read {buffer.Length} bytes at {position} of", Path, cause);
             }
         }
 
@@ -100,9 +100,9 @@ internal sealed class DiskFile : ILogFile
                 RandomAccess.Write(handle, bytes, position);
                 return;
             }
-            catch (Exception cause) when (IsRefusal(cause))
+            catch (Exception cause) when (IsIOFailure(cause))
             {
-                if (!IsResting(handle)) throw DiskFiles.Refusal($"write {bytes.Length} bytes at {position} of", Path, cause);
+                if (!WasEvicted(handle)) throw DiskFiles.ToLogException($"write {bytes.Length} bytes at {position} of", Path, cause);
             }
         }
     }
@@ -126,9 +126,9 @@ internal sealed class DiskFile : ILogFile
 
                 return;
             }
-            catch (Exception cause) when (IsRefusal(cause))
+            catch (Exception cause) when (IsIOFailure(cause))
             {
-                if (!IsResting(handle)) throw DiskFiles.Refusal($"write {buffers.Count} buffers at {position} of", Path, cause);
+                if (!WasEvicted(handle)) throw DiskFiles.ToLogException($"write {buffers.Count} buffers at {position} of", Path, cause);
             }
         }
     }
@@ -144,9 +144,9 @@ internal sealed class DiskFile : ILogFile
                 RandomAccess.SetLength(handle, length);
                 return;
             }
-            catch (Exception cause) when (IsRefusal(cause))
+            catch (Exception cause) when (IsIOFailure(cause))
             {
-                if (!IsResting(handle)) throw DiskFiles.Refusal($"set the length to {length} of", Path, cause);
+                if (!WasEvicted(handle)) throw DiskFiles.ToLogException($"set the length to {length} of", Path, cause);
             }
         }
     }
@@ -155,7 +155,7 @@ internal sealed class DiskFile : ILogFile
     public void Flush()
     {
         if (!_isDurable) return;
-        lock (Place)
+        lock (ListNode)
         {
             while (_lostWrite is null)
             {
@@ -170,13 +170,13 @@ internal sealed class DiskFile : ILogFile
                 {
                     _lostWrite = cause;
                 }
-                catch (Exception cause) when (IsRefusal(cause))
+                catch (Exception cause) when (IsIOFailure(cause))
                 {
-                    if (!IsResting(handle)) throw DiskFiles.Refusal("flush", Path, cause);
+                    if (!WasEvicted(handle)) throw DiskFiles.ToLogException("flush", Path, cause);
                 }
             }
 
-            throw DiskFiles.Refusal("flush", Path, _lostWrite);
+            throw DiskFiles.ToLogException("flush", Path, _lostWrite);
         }
     }
 
@@ -188,7 +188,7 @@ internal sealed class DiskFile : ILogFile
     }
 
     /// <summary>Closes the handle unless the file was used since the last eviction attempt.</summary>
-    public bool TryRest()
+    public bool TryEvict()
     {
         if (_wasUsed)
         {
@@ -196,29 +196,29 @@ internal sealed class DiskFile : ILogFile
             return false;
         }
 
-        Rest();
+        Evict();
         return true;
     }
 
     /// <summary>Closes the handle. A close error is saved for the next flush, whose new handle would not see it.</summary>
-    public void Rest()
+    public void Evict()
     {
         using var handle = Interlocked.Exchange(ref _handle, null);
         if (handle is not null && _isDurable && DiskFlush.FindCloseError(handle) is { } error) _lostWrite = error;
     }
 
-    private static bool IsRefusal(Exception cause) => cause is IOException or UnauthorizedAccessException or ObjectDisposedException;
+    private static bool IsIOFailure(Exception cause) => cause is IOException or UnauthorizedAccessException or ObjectDisposedException;
 
-    private bool IsResting(SafeFileHandle? handle) => handle is { IsClosed: true } && !_isClosed;
+    private bool WasEvicted(SafeFileHandle? handle) => handle is { IsClosed: true } && !_isClosed;
 
     private SafeFileHandle Handle()
     {
         _wasUsed = true;
-        return Volatile.Read(ref _handle) ?? OpenAgain();
+        return Volatile.Read(ref _handle) ?? Reopen();
     }
 
     /// <summary>Reopens the file. Does not recreate it if it was deleted.</summary>
-    private SafeFileHandle OpenAgain()
+    private SafeFileHandle Reopen()
     {
         ObjectDisposedException.ThrowIf(_isClosed, this);
         var opened = DiskFiles.Handle(Path, FileMode.Open);

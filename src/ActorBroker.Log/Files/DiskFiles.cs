@@ -95,11 +95,11 @@ public sealed class DiskFiles(bool isDurable = true, int openMax = int.MaxValue)
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ObjectDisposedException)
         {
-            throw Refusal(operation, path, cause);
+            throw ToLogException(operation, path, cause);
         }
     }
 
-    internal static LogIOException Refusal(string operation, string path, Exception cause) =>
+    internal static LogIOException ToLogException(string operation, string path, Exception cause) =>
         new($"{path}: cannot {operation}: {cause.Message}", path, cause);
 
     // Other processes, such as backup tools, may read or unlink a file while it is open.

@@ -26,7 +26,7 @@ public static unsafe partial class DiskFlush
         }
         catch (IOException cause)
         {
-            throw DiskFiles.Refusal("flush", file.Name, cause);
+            throw DiskFiles.ToLogException("flush", file.Name, cause);
         }
     }
 

@@ -16,7 +16,7 @@ internal sealed class OpenFiles(int max)
     {
         lock (_gate)
         {
-            _files.AddLast(file.Place);
+            _files.AddLast(file.ListNode);
             if (_files.Count > max) CloseOne();
         }
     }
@@ -25,7 +25,7 @@ internal sealed class OpenFiles(int max)
     {
         lock (_gate)
         {
-            if (file.Place.List is not null) _files.Remove(file.Place);
+            if (file.ListNode.List is not null) _files.Remove(file.ListNode);
         }
     }
 
@@ -36,12 +36,12 @@ internal sealed class OpenFiles(int max)
         {
             var place = _files.First!;
             _files.RemoveFirst();
-            if (!place.Value.TryRest()) _files.AddLast(place);
+            if (!place.Value.TryEvict()) _files.AddLast(place);
             else return;
         }
 
         var oldest = _files.First!;
         _files.RemoveFirst();
-        oldest.Value.Rest();
+        oldest.Value.Evict();
     }
 }

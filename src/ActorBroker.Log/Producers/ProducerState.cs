@@ -50,7 +50,7 @@ internal sealed class ProducerState(long producerId, short epoch)
 
     /// <summary>Validates a client's batch by the rules of Kafka's idempotent producer.</summary>
     /// <param name="original">The batch that was sent before, for <see cref="AppendVerdict.Duplicate"/>.</param>
-    public AppendVerdict Judge(short epoch, int firstSequence, int lastSequence, out ProducerBatch original, Offset copiedEnd = default)
+    public AppendVerdict Validate(short epoch, int firstSequence, int lastSequence, out ProducerBatch original, Offset copiedEnd = default)
     {
         original = default;
         if (epoch < Epoch) return AppendVerdict.InvalidProducerEpoch;
@@ -88,7 +88,7 @@ internal sealed class ProducerState(long producerId, short epoch)
 
     /// <summary>Validates a transaction marker.</summary>
     /// <param name="original">The stored marker, for <see cref="AppendVerdict.Duplicate"/>.</param>
-    public AppendVerdict Judge(short epoch, TransactionEnd end, out ProducerBatch original, Offset copiedEnd = default)
+    public AppendVerdict Validate(short epoch, TransactionEnd end, out ProducerBatch original, Offset copiedEnd = default)
     {
         original = new ProducerBatch(NoSequence, NoSequence, LastEndAt, LastEndAt, -1);
         return end.Number >= 0 && end.Number <= LastEnd && LastEndAt >= copiedEnd ? AppendVerdict.Duplicate

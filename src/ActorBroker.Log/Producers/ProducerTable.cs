@@ -36,7 +36,7 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
     public HashSet<Offset> LastOffsets() => [.. _producers.Values.Where(producer => producer.BatchCount > 0).Select(producer => producer[producer.BatchCount - 1].LastOffset)];
 
     /// <summary>Validates a client's batch without changing any state.</summary>
-    public AppendVerdict Judge(BatchView batch, bool isAfterUnwritten, long nowMs, TimeSpan expiry, out ProducerBatch original)
+    public AppendVerdict Validate(BatchView batch, bool isAfterUnwritten, long nowMs, TimeSpan expiry, out ProducerBatch original)
     {
         original = default;
         if (batch.ProducerId < 0) return AppendVerdict.Appended;
@@ -45,16 +45,16 @@ internal sealed class ProducerTable(AbortedTransactions? aborted = null)
             return isAfterUnwritten ? AppendVerdict.OutOfOrderSequence : AppendVerdict.Appended;
         }
 
-        if (batch.IsControl) return state.Judge(batch.ProducerEpoch, TransactionEnd.Of(batch), out original, CopiedEnd);
+        if (batch.IsControl) return state.Validate(batch.ProducerEpoch, TransactionEnd.Of(batch), out original, CopiedEnd);
         if (!batch.IsTransactional && state.TransactionStart != Offset.None) return AppendVerdict.OutsideOfTransaction;
         if (state.ReusesEndedSequence(batch, CopiedEnd)) return AppendVerdict.SequenceReused;
-        return state.Judge(batch.ProducerEpoch, batch.BaseSequence, batch.LastSequence, out original, CopiedEnd);
+        return state.Validate(batch.ProducerEpoch, batch.BaseSequence, batch.LastSequence, out original, CopiedEnd);
     }
 
     /// <summary>Remembers a batch that has its offsets: one just staged, or one found in the log.</summary>
     /// <param name="batch">Of any kind; those without a producer id leave no trace.</param>
     /// <param name="time">The broker's time, because expiry must not depend on producers' clocks.</param>
-    public void Note(BatchView batch, UpkeepTime time, LogSettings settings)
+    public void Apply(BatchView batch, UpkeepTime time, LogSettings settings)
     {
         if (batch.ProducerId < 0) return;
         if (!_producers.TryGetValue(batch.ProducerId, out var state))

@@ -26,7 +26,7 @@ internal sealed class LogOpener
         _checkpoints = new LogCheckpoints(files, folder);
         _epochs = new EpochHistory(files, folder);
         EnsureFolder();
-        new CleaningFiles(files, folder).Settle();
+        new CleaningFiles(files, folder).Recover();
         _inventory = FolderInventory.Read(files, folder);
     }
 
@@ -317,7 +317,7 @@ internal sealed class LogOpener
         }
 
         while (segments.Count > 1 && segments.First.End <= start) segments.RemoveFirst();
-        _epochs.LiftStart(segments.First.BaseOffset);    // the start may be inside a batch, and the epoch before that batch must stay
+        _epochs.AdvanceStart(segments.First.BaseOffset);    // the start may be inside a batch, and the epoch before that batch must stay
         var aborted = new AbortedTransactions(_files, _folder);
         if (!isClean) aborted.Repair();
         var producers = new ProducerTable(aborted);

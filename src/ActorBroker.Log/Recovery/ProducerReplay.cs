@@ -54,7 +54,7 @@ internal static class ProducerReplay
             {
                 if (walk.Current.BaseOffset < from) continue;
                 if (walk.Current is { IsControl: true, IsTransactional: true } && !walk.ReadWhole()) break;
-                producers.Note(walk.Current, written, settings);
+                producers.Apply(walk.Current, written, settings);
             }
 
             if (walk.Problem is { } problem) throw new LogCorruptException(segment.Path, walk.Position, problem);

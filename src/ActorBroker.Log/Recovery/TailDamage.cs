@@ -21,7 +21,7 @@ internal static class TailDamage
     /// <param name="expected">Offset that the batch at <paramref name="position"/> must have.</param>
     /// <param name="problem">What is wrong there, for the message.</param>
     /// <exception cref="LogCorruptException">The damage is not a torn tail.</exception>
-    public static void Judge(ILogFile file, int size, int position, Offset expected, string problem, bool isBelowRecoveryPoint, bool isLast)
+    public static void EnsureTornTail(ILogFile file, int size, int position, Offset expected, string problem, bool isBelowRecoveryPoint, bool isLast)
     {
         if (isBelowRecoveryPoint) throw new LogCorruptException(file.Path, position, $"{problem}; offset {expected} was flushed before");
         var later = FindLaterBatch(file, size, position, expected);

@@ -26,17 +26,17 @@ internal sealed class TailScan(ILogFiles files, FolderInventory inventory, Offse
     /// <exception cref="LogCorruptException">What a crash cannot explain: see <see cref="TailDamage"/>.</exception>
     public void Run(int first)
     {
-        var knowsNone = epochs.Count == 0;
+        var hasNoEpochs = epochs.Count == 0;
         for (LastSegment = first; LastSegment < inventory.Segments.Count; LastSegment++)
         {
             var segment = inventory.Segments[LastSegment];
             using var file = files.Open(segment.Path);
-            Reason = ScanOne(file, segment, knowsNone);
+            Reason = ScanOne(file, segment, hasNoEpochs);
             SegmentsScanned++;
             var isLast = LastSegment == inventory.Segments.Count - 1;
             if (Reason is not null)
             {
-                TailDamage.Judge(file, segment.SizeInBytes, Position, End, Reason, isBelowRecoveryPoint: End < recoveryPoint, isLast);
+                TailDamage.EnsureTornTail(file, segment.SizeInBytes, Position, End, Reason, isBelowRecoveryPoint: End < recoveryPoint, isLast);
                 return;
             }
 
@@ -53,7 +53,7 @@ internal sealed class TailScan(ILogFiles files, FolderInventory inventory, Offse
     }
 
     /// <summary>Walks one segment to its end or to the first thing that is not a batch.</summary>
-    private string? ScanOne(ILogFile file, SegmentFile segment, bool knowsNone)
+    private string? ScanOne(ILogFile file, SegmentFile segment, bool hasNoEpochs)
     {
         using var walk = new BatchWalk(file, 0, segment.SizeInBytes, segment.BaseOffset, BatchWalk.SequentialChunkBytes);
         while (walk.MoveNext())
@@ -66,7 +66,7 @@ internal sealed class TailScan(ILogFiles files, FolderInventory inventory, Offse
             }
 
             // The epochs of flushed batches are already in the checkpoint, which is written first.
-            if (knowsNone || walk.NextOffset > recoveryPoint) epochs.Assign(walk.Current.Epoch, walk.Current.BaseOffset);
+            if (hasNoEpochs || walk.NextOffset > recoveryPoint) epochs.Assign(walk.Current.Epoch, walk.Current.BaseOffset);
         }
 
         (End, Position) = (walk.NextOffset, walk.Position);

@@ -78,7 +78,7 @@ internal sealed class Segment : IDisposable
     {
         get
         {
-            LearnTimes();
+            LoadMaxTimestamp();
             return _maxTimestamp;
         }
     }
@@ -88,7 +88,7 @@ internal sealed class Segment : IDisposable
     {
         get
         {
-            LearnTimes();
+            LoadMaxTimestamp();
             return _maxTimestampUpTo;
         }
     }
@@ -154,7 +154,7 @@ internal sealed class Segment : IDisposable
         Check.That(batches.Length > 0 && batches.Length == buffers.Count);
         Check.That(batches[0].BaseOffset == End);
         Check.That(!IsSealed);
-        LearnTimes();
+        LoadMaxTimestamp();
         if (buffers.Count == 1)
         {
             Log.Write(buffers[0].Span, SizeInBytes);
@@ -168,7 +168,7 @@ internal sealed class Segment : IDisposable
         foreach (ref readonly var batch in batches)
         {
             if (batch.MaxTimestamp < 0) _hasBatchWithoutTime = null;    // the batch may just be empty; recomputed on demand
-            Note(SizeInBytes, batch.Bytes.Length, batch.LastOffset, batch.MaxTimestamp);
+            IndexBatch(SizeInBytes, batch.Bytes.Length, batch.LastOffset, batch.MaxTimestamp);
             SizeInBytes = checked(SizeInBytes + batch.Bytes.Length);
             End = batch.NextOffset;
         }
@@ -233,7 +233,7 @@ internal sealed class Segment : IDisposable
                 throw new LogCorruptException(Path, walk.Position, $"the batch covers {batch.BaseOffset}..{batch.LastOffset}, and the segment ends at offset {End}");
             }
 
-            Note(walk.Position, batch.SizeInBytes, batch.LastOffset, batch.MaxTimestamp);
+            IndexBatch(walk.Position, batch.SizeInBytes, batch.LastOffset, batch.MaxTimestamp);
         }
 
         if (walk.Problem is { } problem) throw new LogCorruptException(Path, walk.Position, problem);
@@ -365,7 +365,7 @@ internal sealed class Segment : IDisposable
         return false;
     }
 
-    private void Note(int position, int batchBytes, Offset lastOffset, long maxTimestamp)
+    private void IndexBatch(int position, int batchBytes, Offset lastOffset, long maxTimestamp)
     {
         if (position == 0) _firstTimestamp = maxTimestamp;
         if (maxTimestamp > _maxTimestamp) (_maxTimestamp, _maxTimestampUpTo) = (maxTimestamp, lastOffset);
@@ -402,7 +402,7 @@ internal sealed class Segment : IDisposable
     }
 
     /// <summary>Loads the largest timestamp from the last time index entry, which sealing and closing write.</summary>
-    private void LearnTimes()
+    private void LoadMaxTimestamp()
     {
         if (_knowsTimes) return;
         _knowsTimes = true;

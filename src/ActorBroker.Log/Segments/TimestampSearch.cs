@@ -100,7 +100,7 @@ internal sealed class TimestampSearch(SegmentList segments)
 
     private static TimestampHit Youngest(BatchView batch, Offset start, Offset end, long enough)
     {
-        var record = new YoungestRecord(batch, start, end, enough);
+        var record = new NewestRecordVisitor(batch, start, end, enough);
         var error = PayloadScan.Run(batch, RecordReader.DecompressedBytesMax, ref record);
         return error == BatchError.None || record.IsFinal
             ? new TimestampHit(record.Offset, record.Timestamp, batch.Epoch)

@@ -85,7 +85,7 @@ public sealed record DoorRecord(long Offset, long TimestampMs, ReadOnlyMemory<by
     /// <summary>The value as UTF-8.</summary>
     public string? ValueText => Text(Value);
 
-    private static string? Text(ReadOnlyMemory<byte>? bytes) => bytes is { } there ? Encoding.UTF8.GetString(there.Span) : null;
+    private static string? Text(ReadOnlyMemory<byte>? bytes) => bytes is { } present ? Encoding.UTF8.GetString(present.Span) : null;
 }
 
 /// <summary>Reply: nothing was read.</summary>

@@ -38,7 +38,7 @@ public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithS
     public override object FromBinary(byte[] bytes, string manifest)
     {
         ArgumentNullException.ThrowIfNull(bytes);
-        var from = new DoorReader(bytes);
+        var from = new GatewayReader(bytes);
         return manifest switch
         {
             "P1" => ReadProduce(from),
@@ -123,20 +123,20 @@ public sealed class DoorSerializer(ExtendedActorSystem system) : SerializerWithS
         to.Write(m.Correlation);
     }
 
-    private static Produce ReadProduce(DoorReader from)
+    private static Produce ReadProduce(GatewayReader from)
     {
         var read = new Produce(from.Text(), from.Bytes(), from.Bytes(), from.Int64());
         var (partition, timestamp) = (from.Int32(), from.Int64());
         return read with { Partition = partition < 0 ? null : partition, TimestampMs = timestamp < 0 ? null : timestamp, Headers = from.List(ReadHeader) };
     }
 
-    private static DoorRecord ReadRecord(DoorReader from) => new(from.Int64(), from.Int64(), from.Bytes(), from.Bytes(), from.List(ReadHeader));
+    private static DoorRecord ReadRecord(GatewayReader from) => new(from.Int64(), from.Int64(), from.Bytes(), from.Bytes(), from.List(ReadHeader));
 
-    private static DoorHeader ReadHeader(DoorReader from) => new(from.Text(), from.Bytes());
+    private static DoorHeader ReadHeader(GatewayReader from) => new(from.Text(), from.Bytes());
 }
 
 /// <summary>Field encodings that several messages share.</summary>
-internal static class DoorWriter
+internal static class GatewayWriter
 {
     public static void Write(this BinaryWriter to, string topic, ReadOnlyMemory<byte>? key, ReadOnlyMemory<byte>? value)
     {

@@ -19,7 +19,7 @@ namespace ActorBroker.Node;
 /// <summary>A read-only Iceberg REST catalog. Listing a table needs Describe on its topic, and loading it Read.</summary>
 /// <remarks>Thread-safe.</remarks>
 /// <param name="group">The worker group that writes the tables.</param>
-internal sealed class CatalogRoutes(BrokerNode node, OwnClient client, RequestPipeline pipeline, string group)
+internal sealed class CatalogRoutes(BrokerNode node, InternalClient client, RequestPipeline pipeline, string group)
 {
     public const string Name = "iceberg";
 
@@ -173,7 +173,7 @@ internal sealed class CatalogRoutes(BrokerNode node, OwnClient client, RequestPi
         var (image, name) = (node.Metadata.Current, context.Parameter("table"));
         if (image.Topic(name) is null) name = TableLocator.TopicFor(name, image.Topics.Keys.Where(caller.SeesTopic)) ?? name;
         if (TopicNames.Validate(name) is not null) throw NoTable(name);
-        caller.Demand("LoadTable", new Need(operation, ResourceKind.Topic, name));
+        caller.Demand("LoadTable", new RequiredPermission(operation, ResourceKind.Topic, name));
         return image.Topic(name) ?? throw NoTable(name);
     }
 

@@ -17,7 +17,7 @@ internal sealed class CatalogTokenRoute(BrokerNode node, RequestPipeline pipelin
     { Anonymous = AnonymousAccess.Public };
 
     private const string Bearer = "Bearer ", Exchange = "urn:ietf:params:oauth:grant-type:token-exchange";
-    private readonly CatalogTokens _tokens = new(user => node.Clients.Desk!.Users.SigningKeyOf(user), TimeProvider.System);
+    private readonly CatalogTokens _tokens = new(user => node.Clients.Sasl!.Users.SigningKeyOf(user), TimeProvider.System);
 
     /// <returns>Null if the request has no bearer token.</returns>
     /// <exception cref="HttpRefusal">Its token is not valid.</exception>
@@ -39,10 +39,10 @@ internal sealed class CatalogTokenRoute(BrokerNode node, RequestPipeline pipelin
         // Iceberg's Java client renews a token by exchanging it, and adds Basic credentials if it has expired.
         var (name, password) = Field("client_secret") is { } secret
             ? (Field("client_id") ?? "", secret)
-            : BasicLogin.Read(context.Request.Headers.Authorization);
+            : BasicAuth.Read(context.Request.Headers.Authorization);
         var user = HttpAuthentication.IsUnsecured(node, anonymous.Address) ? anonymous.User
             : name is null && grant == Exchange ? _tokens.UserOf(Field("subject_token")) ?? throw InvalidToken(context)
-            : HttpCaller.LogIn(node, Api.Name, name ?? "", password, anonymous.Address, "OAuth")?.User ?? throw HttpRefusal.WrongLogin();
+            : HttpCaller.LogIn(node, Api.Name, name ?? "", password, anonymous.Address, "OAuth")?.User ?? throw HttpRefusal.WrongAuthentication();
         var token = new
         {
             access_token = _tokens.Issue(user),

@@ -9,14 +9,14 @@ namespace ActorBroker.Node;
 
 /// <summary>Maps the web console's pages and API. Its assembly is loaded by the first request for one of them.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class ConsoleRoutes(NodeApis apis, OwnClient client) : IAsyncDisposable
+internal sealed class ConsoleRoutes(NodeApis apis, InternalClient client) : IAsyncDisposable
 {
     public static readonly HttpApi Api = new("console", 2 * ByteSizes.MiB, refusal => new { refusal.Status, refusal.Message })
     {
         Anonymous = AnonymousAccess.Console,
 
         // For "Basic" a browser would open its own dialog over the login page.
-        Challenge = request => request.Headers.ContainsKey(Logins.PageHeader) ? "Cookie" : HttpServer.BasicChallenge,
+        Challenge = request => request.Headers.ContainsKey(ConsoleSessions.PageHeader) ? "Cookie" : HttpServer.BasicChallenge,
     };
 
     private readonly Lazy<Loaded> _console = new(() => new Loaded(apis, client));
@@ -35,7 +35,7 @@ internal sealed class ConsoleRoutes(NodeApis apis, OwnClient client) : IAsyncDis
 
     public ValueTask DisposeAsync() => _console.IsValueCreated ? _console.Value.DisposeAsync() : ValueTask.CompletedTask;
 
-    private sealed class Loaded(NodeApis apis, OwnClient client) : IAsyncDisposable
+    private sealed class Loaded(NodeApis apis, InternalClient client) : IAsyncDisposable
     {
         private readonly ConsoleSite _site = new(new ConsoleHost(apis.Node, () => client.Client, () => apis.Data.Registry));
         private RequestDelegate? _router;

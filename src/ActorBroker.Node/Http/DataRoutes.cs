@@ -7,7 +7,7 @@ namespace ActorBroker.Node;
 
 /// <summary>The handlers for producing records and for the schema registry. Each is created by its first authenticated request.</summary>
 /// <remarks>Thread-safe.</remarks>
-internal sealed class DataRoutes(BrokerNode node, OwnClient client, RequestPipeline pipeline)
+internal sealed class DataRoutes(BrokerNode node, InternalClient client, RequestPipeline pipeline)
 {
     /// <summary>Serializers ask for associations, and need the registry's error format to learn that there are none.</summary>
     public static readonly string[] RegistryRoots = ["subjects", "schemas", "config", "compatibility", "mode", "associations"];
@@ -23,7 +23,7 @@ internal sealed class DataRoutes(BrokerNode node, OwnClient client, RequestPipel
     public async Task ProduceAsync(HttpContext context, HttpCaller caller, CancellationToken ct)
     {
         var body = await pipeline.ReadBodyAsync(context, caller, ct);
-        await _topics.Value.AnswerAsync(context, caller, context.Parameter("topic"), body, ct);
+        await _topics.Value.RespondAsync(context, caller, context.Parameter("topic"), body, ct);
     }
 
     public async Task ServeRegistryAsync(HttpContext context, HttpCaller caller, CancellationToken ct)

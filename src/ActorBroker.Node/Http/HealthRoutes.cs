@@ -91,9 +91,9 @@ internal sealed class HealthRoutes(Func<BrokerNode?> current, bool authorizes) :
         if (current() is not { } node) return new(StatusCodes.Status401Unauthorized, "Users cannot be verified until the node is ready.");
         return HttpAuthentication.Identify(node, HttpApi.Data, context) switch
         {
-            null => HttpRefusal.WrongLogin(),
+            null => HttpRefusal.WrongAuthentication(),
             { SeesCluster: true } => null,
-            var caller when caller.User != ClientRights.Anonymous => caller.Forbid("Metrics", Need.OnCluster(AccessOperation.Describe)),
+            var caller when caller.User != ClientPermissions.Anonymous => caller.Forbid("Metrics", RequiredPermission.OnCluster(AccessOperation.Describe)),
             _ => HttpAuthentication.Reject(node, HttpApi.Data, context, StatusCodes.Status401Unauthorized, Needed),
         };
     }

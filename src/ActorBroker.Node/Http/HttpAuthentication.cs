@@ -13,16 +13,16 @@ internal static class HttpAuthentication
     public static HttpCaller Authenticate(BrokerNode node, HttpApi api, HttpContext context)
     {
         var address = AddressOf(context);
-        if (api.Anonymous == AnonymousAccess.Public) return CallerOf(node, api, ClientRights.Anonymous, address);
+        if (api.Anonymous == AnonymousAccess.Public) return CallerOf(node, api, ClientPermissions.Anonymous, address);
 
         // Clients that are configured with credentials also work against an unsecured node, which has no users.
         if (api.Anonymous == AnonymousAccess.AsKafka && IsUnsecured(node, address))
         {
-            return CallerOf(node, api, ClientRights.Anonymous, address);
+            return CallerOf(node, api, ClientPermissions.Anonymous, address);
         }
 
-        var caller = Identify(node, api, context) ?? throw HttpRefusal.WrongLogin();
-        return caller.User == ClientRights.Anonymous && WhyNotAnonymous(node, api, caller) is { } why
+        var caller = Identify(node, api, context) ?? throw HttpRefusal.WrongAuthentication();
+        return caller.User == ClientPermissions.Anonymous && WhyNotAnonymous(node, api, caller) is { } why
             ? throw Reject(node, api, context, StatusCodes.Status401Unauthorized, why)
             : caller;
     }
@@ -30,14 +30,14 @@ internal static class HttpAuthentication
     /// <summary>Verifies the credentials, if there are any, and leaves anonymous callers to the ACLs.</summary>
     /// <returns>Null: the user or password is wrong.</returns>
     public static HttpCaller? Identify(BrokerNode node, HttpApi api, HttpContext context) =>
-        BasicLogin.Read(context.Request.Headers.Authorization) is ({ } user, var password)
+        BasicAuth.Read(context.Request.Headers.Authorization) is ({ } user, var password)
             ? HttpCaller.LogIn(node, api.Name, user, password, AddressOf(context), "Basic")
-            : CallerOf(node, api, api.TokenUser(context) ?? ClientRights.Anonymous, AddressOf(context));
+            : CallerOf(node, api, api.TokenUser(context) ?? ClientPermissions.Anonymous, AddressOf(context));
 
     /// <summary>Writes the rejection of an unidentified caller to the audit log, and builds its response.</summary>
     /// <param name="node">Null: it is starting or stopping.</param>
     public static HttpRefusal Reject(BrokerNode? node, HttpApi api, HttpContext context, int status, string why) =>
-        new(status, HttpCaller.TurnAway(node, api.Name, AddressOf(context), context.Request.Method, context.Request.Path, why));
+        new(status, HttpCaller.Reject(node, api.Name, AddressOf(context), context.Request.Method, context.Request.Path, why));
 
     /// <summary>Whether this address may do everything at the Kafka port without credentials.</summary>
     public static bool IsUnsecured(BrokerNode node, string address) => IsOpenTo(node, address) && !node.Clients.Access.IsOn;
@@ -45,7 +45,7 @@ internal static class HttpAuthentication
     private static string AddressOf(HttpContext context) => AccessRule.Normalized(context.Connection.RemoteIpAddress?.ToString() ?? "");
 
     private static HttpCaller CallerOf(BrokerNode node, HttpApi api, string user, string address) =>
-        new(node, api.Name, new ClientRights(node.Clients.Access, () => node.Metadata.Current.Access, address) { User = user }, address);
+        new(node, api.Name, new ClientPermissions(node.Clients.Access, () => node.Metadata.Current.Access, address) { User = user }, address);
 
     private static string? WhyNotAnonymous(BrokerNode node, HttpApi api, HttpCaller caller)
     {

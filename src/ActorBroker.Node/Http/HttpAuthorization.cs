@@ -12,25 +12,25 @@ internal static class HttpAuthorization
 {
     /// <param name="topic">Null: the cluster.</param>
     public static bool Allows(this HttpCaller caller, AccessOperation operation, string? topic) =>
-        caller.Has(topic is null ? Need.OnCluster(operation) : new Need(operation, ResourceKind.Topic, topic));
+        caller.Has(topic is null ? RequiredPermission.OnCluster(operation) : new RequiredPermission(operation, ResourceKind.Topic, topic));
 
     /// <exception cref="HttpRefusal">The caller lacks it.</exception>
-    public static void Demand(this HttpCaller caller, string action, Need need)
+    public static void Demand(this HttpCaller caller, string action, RequiredPermission need)
     {
         if (!caller.Has(need)) throw caller.Forbid(action, need);
     }
 
     /// <summary>Writes the denial to the audit log, and builds its response.</summary>
-    public static HttpRefusal Forbid(this HttpCaller caller, string action, Need need) =>
+    public static HttpRefusal Forbid(this HttpCaller caller, string action, RequiredPermission need) =>
         new(StatusCodes.Status403Forbidden, caller.Refuse(need, action, need.ToString()));
 
     /// <summary>Counts records against the quota of the caller's user, which it shares with its Kafka clients at this node.</summary>
     /// <exception cref="HttpRefusal">The user has exceeded the quota.</exception>
     public static void Produce(this HttpCaller caller, BrokerNode node, int bytes)
     {
-        if (caller.User == ClientRights.Anonymous) return;    // anonymous traffic is charged to the node's internal client
+        if (caller.User == ClientPermissions.Anonymous) return;    // anonymous traffic is charged to the node's internal client
         var quotas = new SessionQuotas(node.Services, caller.Address, wake: _ => { });
-        quotas.Meet(HttpApi.Data.Name, caller.User);
+        quotas.Resolve(HttpApi.Data.Name, caller.User);
         if (quotas.DebtOf(QuotaKey.ProducerByteRate) is { Ticks: > 0 } debt)
         {
             var seconds = (int)Math.Ceiling(debt.TotalSeconds);

@@ -9,74 +9,74 @@ namespace ActorBroker.Node;
 internal sealed class HttpConnections(int max)
 {
     private readonly Lock _gate = new();
-    private readonly LinkedList<Seat> _seats = [];
+    private readonly LinkedList<Entry> _entries = [];
 
     /// <summary>Serves a connection, or closes it at once if no older connection can be evicted.</summary>
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serve)
     {
-        var seat = new Seat(connection);
-        if (!TryAdmit(seat)) return;
-        connection.Features.Set(seat);
+        var entry = new Entry(connection);
+        if (!TryAdmit(entry)) return;
+        connection.Features.Set(entry);
         try
         {
             await serve(connection).ConfigureAwait(false);
         }
         finally
         {
-            lock (_gate) Remove(seat);
+            lock (_gate) Remove(entry);
         }
     }
 
-    public Task AnswerAsync(HttpContext context, RequestDelegate answer) => HttpMethods.IsGet(context.Request.Method) ? answer(context) : ChangeAsync(context, answer);
+    public Task RespondAsync(HttpContext context, RequestDelegate response) => HttpMethods.IsGet(context.Request.Method) ? response(context) : ChangeAsync(context, response);
 
-    private async Task ChangeAsync(HttpContext context, RequestDelegate answer)
+    private async Task ChangeAsync(HttpContext context, RequestDelegate reply)
     {
-        var (seat, response) = (context.Features.GetRequiredFeature<Seat>(), context.Features.GetRequiredFeature<IHttpResponseFeature>());
-        lock (_gate) seat.Changes.Add(response);
+        var (entry, response) = (context.Features.GetRequiredFeature<Entry>(), context.Features.GetRequiredFeature<IHttpResponseFeature>());
+        lock (_gate) entry.Changes.Add(response);
         try
         {
-            await answer(context).ConfigureAwait(false);
+            await reply(context).ConfigureAwait(false);
         }
         finally
         {
-            lock (_gate) seat.Changes.Remove(response);
+            lock (_gate) entry.Changes.Remove(response);
         }
     }
 
-    private bool TryAdmit(Seat seat)
+    private bool TryAdmit(Entry entry)
     {
-        Seat? oldest = null;
+        Entry? oldest = null;
         lock (_gate)
         {
-            if (_seats.Count >= max)
+            if (_entries.Count >= max)
             {
                 // Connections get here on different threads, so an older one may come later. Their ids rise in the order of acceptance.
-                oldest = _seats.Where(each => each.MayGo).Append(seat).MinBy(each => each.Connection.ConnectionId, StringComparer.Ordinal)!;
-                if (oldest == seat) return false;
+                oldest = _entries.Where(each => each.IsEvictable).Append(entry).MinBy(each => each.Connection.ConnectionId, StringComparer.Ordinal)!;
+                if (oldest == entry) return false;
                 Remove(oldest);
             }
 
-            seat.Place = _seats.AddLast(seat);
+            entry.Place = _entries.AddLast(entry);
         }
 
         oldest?.Connection.Abort();
         return true;
     }
 
-    private void Remove(Seat seat)
+    private void Remove(Entry entry)
     {
-        if (seat.Place is { List: not null } place) _seats.Remove(place);
+        if (entry.Place is { List: not null } place) _entries.Remove(place);
     }
 
-    private sealed class Seat(ConnectionContext connection)
+    private sealed class Entry(ConnectionContext connection)
     {
         public ConnectionContext Connection => connection;
 
-        public LinkedListNode<Seat>? Place { get; set; }
+        public LinkedListNode<Entry>? Place { get; set; }
 
         /// <summary>The responses of mutating requests in progress. HTTP/2 allows several.</summary>
         public List<IHttpResponseFeature> Changes { get; } = [];
 
-        public bool MayGo => Changes.TrueForAll(answer => answer.StatusCode >= StatusCodes.Status400BadRequest);
+        public bool IsEvictable => Changes.TrueForAll(response => response.StatusCode >= StatusCodes.Status400BadRequest);
     }
 }

@@ -3,7 +3,7 @@ namespace ActorBroker.Node;
 /// <summary>The APIs of a node that is ready. Each loads its assemblies with its first request.</summary>
 internal sealed class NodeApis : IAsyncDisposable
 {
-    public NodeApis(BrokerNode node, OwnClient client, string workerGroup)
+    public NodeApis(BrokerNode node, InternalClient client, string workerGroup)
     {
         Node = node;
         Pipeline = new RequestPipeline(node);

@@ -34,7 +34,7 @@ internal sealed class NodeHttpServer : IAsyncDisposable
         }));
         _web.Urls.Add(string.Create(CultureInfo.InvariantCulture, $"http://{settings.HttpHost}:{settings.HttpPort}"));
         var router = HttpServer.Router(Map);
-        _web.Run(context => connections.AnswerAsync(context, router));
+        _web.Run(context => connections.RespondAsync(context, router));
     }
 
     /// <summary>host:port that is listened on.</summary>

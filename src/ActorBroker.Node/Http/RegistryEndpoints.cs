@@ -14,7 +14,7 @@ internal sealed class RegistryEndpoints
 {
     private readonly RequestDelegate _router;
 
-    public RegistryEndpoints(OwnClient client) => (Registry, _router) = (new(client.System), HttpServer.Router(Map));
+    public RegistryEndpoints(InternalClient client) => (Registry, _router) = (new(client.System), HttpServer.Router(Map));
 
     public SchemaRegistry Registry { get; }
 
@@ -34,9 +34,9 @@ internal sealed class RegistryEndpoints
 
     private static RequestDelegate Sending(Func<HttpContext, Admitted, Task<RegistryAnswer>> serve) => async context =>
     {
-        var answer = await serve(context, context.Features.GetRequiredFeature<Admitted>());
-        (context.Response.StatusCode, context.Response.ContentType) = (answer.Status, RegistryAnswer.ContentType);
-        await context.Response.WriteAsync(answer.Body, context.RequestAborted);
+        var response = await serve(context, context.Features.GetRequiredFeature<Admitted>());
+        (context.Response.StatusCode, context.Response.ContentType) = (response.Status, RegistryAnswer.ContentType);
+        await context.Response.WriteAsync(response.Body, context.RequestAborted);
     };
 
     private void Map(IEndpointRouteBuilder routes)

@@ -24,13 +24,13 @@ internal sealed class RequestPipeline(BrokerNode node) : IAsyncDisposable
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>By API: producers that wait for a leader must not lock the operator out of the console.</summary>
-    private readonly ConcurrentDictionary<string, Turns> _requests = [];
+    private readonly ConcurrentDictionary<string, ConcurrencyLimiter> _requests = [];
 
     /// <summary>Requests to public routes, by address. Verifying a password takes milliseconds.</summary>
-    private readonly Turns _logins = new("logins", max: 16, userMax: 8);
+    private readonly ConcurrencyLimiter _authentications = new("logins", max: 16, userMax: 8);
 
     /// <summary>Bodies being received, by address: an unsecured node has no users to limit.</summary>
-    private readonly Turns _uploads = new("uploads", RequestsMax, UploadsPerAddressMax);
+    private readonly ConcurrencyLimiter _uploads = new("uploads", RequestsMax, UploadsPerAddressMax);
     private bool _isEnding;
 
     private bool IsIdle => _requests.Values.All(turns => turns.IsIdle);
@@ -98,8 +98,8 @@ internal sealed class RequestPipeline(BrokerNode node) : IAsyncDisposable
     private IDisposable Admit(HttpApi api, HttpCaller caller)
     {
         var (turns, key) = api.Anonymous == AnonymousAccess.Public
-            ? (_logins, caller.Address)
-            : (_requests.GetOrAdd(api.Name, _ => new Turns("requests", RequestsMax, UserRequestsMax)), caller.BoundUser);
+            ? (_authentications, caller.Address)
+            : (_requests.GetOrAdd(api.Name, _ => new ConcurrencyLimiter("requests", RequestsMax, UserRequestsMax)), caller.BoundUser);
         return turns.TryTake(key) ?? throw new HttpRefusal(Status429TooManyRequests, turns.Refusal);
     }
 

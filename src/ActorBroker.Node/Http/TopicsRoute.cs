@@ -18,7 +18,7 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
     private readonly Producer<byte[], byte[]> _producer =
         client.CreateProducer<byte[], byte[]>(new() { Acks = ProducerAcks.All, MaxBlock = TimeSpan.FromSeconds(20), DeliveryTimeout = TimeSpan.FromSeconds(25) });
 
-    public async Task AnswerAsync(HttpContext context, HttpCaller caller, string topic, byte[] body, CancellationToken ct)
+    public async Task RespondAsync(HttpContext context, HttpCaller caller, string topic, byte[] body, CancellationToken ct)
     {
         var (known, query) = (Admit(caller, topic), context.Request.Query);
         var isBatch = query.ContainsKey("batch");
@@ -40,16 +40,16 @@ internal sealed class TopicsRoute(BrokerNode node, BrokerClient client)
     private int? Admit(HttpCaller caller, string topic)
     {
         if (TopicNames.Validate(topic) is { } problem) throw HttpRefusal.BadRequest(problem);
-        caller.Demand(Action, new Need(AccessOperation.Write, ResourceKind.Topic, topic));
+        caller.Demand(Action, new RequiredPermission(AccessOperation.Write, ResourceKind.Topic, topic));
         if (TopicNames.IsInternal(topic) || ReservedNames.Has(ResourceKind.Topic, topic))
         {
             throw new HttpRefusal(StatusCodes.Status403Forbidden, $"Topic {topic} is an internal topic, and accepts no records by HTTP. Use another one.");
         }
 
-        if (RetryPartner.Of(topic, node.Metadata.Current) is { } letters) caller.Demand(Action, new Need(AccessOperation.Write, ResourceKind.Topic, letters));
+        if (RetryPartner.Of(topic, node.Metadata.Current) is { } deadLetterTopic) caller.Demand(Action, new RequiredPermission(AccessOperation.Write, ResourceKind.Topic, deadLetterTopic));
         if (node.Metadata.Current.Topic(topic) is { } known) return known.Partitions.Length;
         if (!node.Settings.AutoCreateTopics) throw new HttpRefusal(StatusCodes.Status404NotFound, $"There is no topic {topic}. Create it: actorbroker topics create {topic}");
-        caller.Demand(Action, new Need(AccessOperation.Create, ResourceKind.Topic, topic, OrOnCluster: true));
+        caller.Demand(Action, new RequiredPermission(AccessOperation.Create, ResourceKind.Topic, topic, OrOnCluster: true));
         caller.Audit("CreateTopics", topic, refusal: null);
         return null;
     }

@@ -53,7 +53,7 @@ internal static class AvroCodecs
         bytes => Choose(symbols, bytes.ZigZag()),
         (output, symbol) => output.ZigZag(symbols.IndexOf(symbol) is >= 0 and var index
             ? index
-            : throw new FormatException($"{Misfit.Excerpt(symbol)} is none of {string.Join(", ", symbols)}")));
+            : throw new FormatException($"{TypeMismatch.Excerpt(symbol)} is none of {string.Join(", ", symbols)}")));
 
     public static Codec Array(Codec item) => new(
         DataType.Array(item.Type),
@@ -95,9 +95,9 @@ internal static class AvroCodecs
                 for (; i < fields.Length; i++) values[i] = fields[i].Codec.Read(bytes, budget);
                 return budget.Leave(values);
             }
-            catch (FormatException cause) when (Misfit.IsUnnamed(cause))
+            catch (FormatException cause) when (TypeMismatch.IsUnnamed(cause))
             {
-                throw Misfit.InField(fields[i].Name, cause);
+                throw TypeMismatch.InField(fields[i].Name, cause);
             }
         },
         (output, value) =>
@@ -111,9 +111,9 @@ internal static class AvroCodecs
                     else fields[i].Codec.Put(output, values[i]);
                 }
             }
-            catch (FormatException cause) when (Misfit.IsUnnamed(cause))
+            catch (FormatException cause) when (TypeMismatch.IsUnnamed(cause))
             {
-                throw Misfit.InField(fields[i].Name, cause);
+                throw TypeMismatch.InField(fields[i].Name, cause);
             }
         });
 

@@ -22,7 +22,7 @@ internal sealed record Codec(DataType Type, Func<WireBytes, Budget, object?> Rea
     public void Put(WireOutput output, object? value)
     {
         if (value is not null && value != RowJson.Missing) Write(output, value);
-        else (WriteNull ?? throw Misfit.Null(Type))(output);
+        else (WriteNull ?? throw TypeMismatch.Null(Type))(output);
     }
 
     public Codec As(LogicalType? logical) => logical is null ? this : new(

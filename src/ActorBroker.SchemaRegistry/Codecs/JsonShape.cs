@@ -98,9 +98,9 @@ internal sealed record JsonShape(DataType Raw)
                 if (at < 0) hasUndeclared = true;
                 else values[at] = Fields.GetAt(at).Value.Read(member.Value, budget, ref hasUndeclared);
             }
-            catch (FormatException cause) when (Misfit.IsUnnamed(cause))
+            catch (FormatException cause) when (TypeMismatch.IsUnnamed(cause))
             {
-                throw Misfit.InField(member.Name, cause);
+                throw TypeMismatch.InField(member.Name, cause);
             }
         }
 

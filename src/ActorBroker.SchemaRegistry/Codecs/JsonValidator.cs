@@ -17,7 +17,7 @@ internal sealed class JsonValidator(JsonSchema root, Budget budget)
         if (schema is not JsonObject keywords) return schema?.GetValueKind() == JsonValueKind.False ? $"{path} is not in the schema" : null;
         budget.Enter();
         var broken = keywords.Where(each => !Holds(each.Key, each.Value, value))
-            .Select(each => $"{path} breaks \"{each.Key}\": {Misfit.Excerpt(each.Value.Canonical())}");
+            .Select(each => $"{path} breaks \"{each.Key}\": {TypeMismatch.Excerpt(each.Value.Canonical())}");
         var inner = Parts(keywords, value, path).Select(part => FindProblem(part.Schema, part.Value, part.Path));
         return budget.Leave(broken.FirstOrDefault() ?? inner.FirstOrDefault(problem => problem is not null));
     }
@@ -30,7 +30,7 @@ internal sealed class JsonValidator(JsonSchema root, Budget budget)
         }
         catch (Exception cause) when (cause is ArgumentException or RegexMatchTimeoutException)
         {
-            throw new FormatException($"the schema's pattern {Misfit.Excerpt(pattern)} is invalid or too slow", cause);
+            throw new FormatException($"the schema's pattern {TypeMismatch.Excerpt(pattern)} is invalid or too slow", cause);
         }
     }
 

@@ -47,7 +47,7 @@ internal sealed record LogicalType(DataType Type, Func<object, object> FromRaw, 
             value => ((Guid)value).ToByteArray(bigEndian: true)),
         (DataKind.Row, "io.debezium.data.VariableScaleDecimal") when raw.Fields is [{ Name: "scale" }, { Name: "value" }] => new(
             DataType.Of(DataKind.Decimal),
-            row => row is object[] and [long digits, byte[] bytes] ? DecimalValue.OfBytes(bytes, (int)digits) : throw Misfit.Null(raw),
+            row => row is object[] and [long digits, byte[] bytes] ? DecimalValue.OfBytes(bytes, (int)digits) : throw TypeMismatch.Null(raw),
             value => new object[] { (long)((DecimalValue)value).Scale, ((DecimalValue)value).ToBytes(0, ((DecimalValue)value).Scale) }),
         _ => null,
     };
@@ -73,7 +73,7 @@ internal sealed record LogicalType(DataType Type, Func<object, object> FromRaw, 
             ? map.EnumerateObject()
                 .Select(entry => new[] { RowJson.Parse(key, entry.Name), RowJson.Read(value, entry.Value, isInput: true) })
                 .ToArray<object>()
-            : throw new FormatException($"{Misfit.Excerpt((string)json)} is not a map: use a JSON object"));
+            : throw new FormatException($"{TypeMismatch.Excerpt((string)json)} is not a map: use a JSON object"));
 
     public static DateTime TimestampOf(Int128 nanoseconds, bool isUtc)
     {

@@ -69,7 +69,7 @@ internal sealed record ProtobufField(string Name, int Number, WireType Wire, Cod
         _ when IsRepeated && (((List<object?>?)found)?.ToArray() ?? []) is var items => budget.CountText(Map?.FromRaw(items) ?? items),
         List<ReadOnlyMemory<byte>> parts =>
             Item.Read(new(parts.Count == 1 ? parts[0] : parts.SelectMany(part => part.ToArray()).ToArray()), budget),
-        null when IsRequired => throw Misfit.Null(Item.Type),
+        null when IsRequired => throw TypeMismatch.Null(Item.Type),
         null => HasPresence ? Default : Item.Read(new(Wire == WireType.Sized ? default : Zeros), budget),
         _ => found,
     };
@@ -78,7 +78,7 @@ internal sealed record ProtobufField(string Name, int Number, WireType Wire, Cod
     {
         if (value is null || value == RowJson.Missing)
         {
-            if (IsRequired || (value is null && !HasPresence)) throw Misfit.Null(Type);
+            if (IsRequired || (value is null && !HasPresence)) throw TypeMismatch.Null(Type);
         }
         else if (!IsRepeated)
         {

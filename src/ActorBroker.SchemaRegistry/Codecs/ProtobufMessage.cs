@@ -51,9 +51,9 @@ internal sealed class ProtobufMessage(ProtobufField[] fields)
             for (at = 0; at < fields.Length; at++) values[at] = fields[at].Complete(values[at], budget);
             return budget.Leave(values);
         }
-        catch (FormatException cause) when (at >= 0 && Misfit.IsUnnamed(cause))
+        catch (FormatException cause) when (at >= 0 && TypeMismatch.IsUnnamed(cause))
         {
-            throw Misfit.InField(fields[at].Name, cause);
+            throw TypeMismatch.InField(fields[at].Name, cause);
         }
     }
 
@@ -72,9 +72,9 @@ internal sealed class ProtobufMessage(ProtobufField[] fields)
                     throw new FormatException($"it is in a oneof with {chosen[oneof]}: give only one of them");
                 }
             }
-            catch (FormatException cause) when (Misfit.IsUnnamed(cause))
+            catch (FormatException cause) when (TypeMismatch.IsUnnamed(cause))
             {
-                throw Misfit.InField(field.Name, cause);
+                throw TypeMismatch.InField(field.Name, cause);
             }
         }
     }

@@ -69,7 +69,7 @@ internal static class ProtobufTypes
             name => numbers.TryGetValue((string)name, out var number)
                 || int.TryParse((string)name, CultureInfo.InvariantCulture, out number)
                 ? (long)number
-                : throw new FormatException($"{Misfit.Excerpt((string)name)} is none of {string.Join(", ", numbers.Keys)}")));
+                : throw new FormatException($"{TypeMismatch.Excerpt((string)name)} is none of {string.Join(", ", numbers.Keys)}")));
     }
 
     /// <summary>A message with one field, as that field's value.</summary>

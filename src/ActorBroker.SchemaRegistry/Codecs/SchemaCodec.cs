@@ -10,7 +10,7 @@ namespace ActorBroker.Connect.Codecs;
 internal sealed class SchemaCodec(int id, SchemaText text, IReadOnlyList<Import> imports)
 {
     public const int PrefixBytes = 5;
-    private readonly IParsedSchema _schema = Candidate.ParseWith(text, imports);
+    private readonly IParsedSchema _schema = CandidateSchema.ParseWith(text, imports);
 
     /// <summary>Keyed by Protobuf message name. An Avro schema has one entry.</summary>
     private readonly Dictionary<string, Codec> _codecs = [];
@@ -80,7 +80,7 @@ internal sealed class SchemaCodec(int id, SchemaText text, IReadOnlyList<Import>
 
     private static void RequireValues(DataType type, object? value, string field = "")
     {
-        if (value is null && !type.IsNullable) throw Misfit.InField(field, Misfit.Null(type));
+        if (value is null && !type.IsNullable) throw TypeMismatch.InField(field, TypeMismatch.Null(type));
         if (type.Kind is not (DataKind.Row or DataKind.Array) || value is not object?[] parts) return;
         for (var i = 0; i < parts.Length; i++)
         {

@@ -97,7 +97,7 @@ public sealed class SchemaSnapshot
         try
         {
             var (decoder, text) = (_queries.Decoder($"{id}"), _state.Text(id));
-            var imports = Candidate.ImportsOf(_state, text);
+            var imports = CandidateSchema.ImportsOf(_state, text);
             var sources = imports.Select(import => import.Schema).Append(_queries.Schema($"{id}").Schema);
             var hasLogicalTypes = text.Type != JsonSchema.Type && sources.Any(source => LogicalTypeMarks.Any(source.Contains));
             return new(decoder, new(() => new SchemaCodec(id, text, imports)), hasLogicalTypes);

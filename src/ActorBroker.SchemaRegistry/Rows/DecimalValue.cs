@@ -21,7 +21,7 @@ internal readonly partial record struct DecimalValue(string Text)
         if (Plain().IsMatch(text)) return new(text);
         if (text.Length > DigitsMax || Scientific().Match(text) is not { Success: true, Groups: var parts })
         {
-            throw new FormatException($"{Misfit.Excerpt(text)} is not a decimal number");
+            throw new FormatException($"{TypeMismatch.Excerpt(text)} is not a decimal number");
         }
 
         var exponent = parts[3].Success ? int.Parse(parts[3].ValueSpan, CultureInfo.InvariantCulture) : 0;
@@ -52,7 +52,7 @@ internal readonly partial record struct DecimalValue(string Text)
         if (scale >= Scale) return number * BigInteger.Pow(10, scale - Scale);
         return BigInteger.DivRem(number, BigInteger.Pow(10, Scale - scale)) is (var exact, { IsZero: true })
             ? exact
-            : throw new FormatException($"{Misfit.Excerpt(Text)} has more than {scale} digits after the point");
+            : throw new FormatException($"{TypeMismatch.Excerpt(Text)} has more than {scale} digits after the point");
     }
 
     /// <summary>The inverse of <see cref="OfBytes"/>.</summary>
@@ -62,7 +62,7 @@ internal readonly partial record struct DecimalValue(string Text)
         var unscaled = Unscaled(scale);
         var whole = Text.AsSpan(0, Scale > 0 ? Text.Length - Scale - 1 : Text.Length).TrimStart("-0").Length;
         return precision > 0 && whole > 0 && whole > precision - scale
-            ? throw new FormatException($"{Misfit.Excerpt(Text)} does not fit decimal({precision},{scale})")
+            ? throw new FormatException($"{TypeMismatch.Excerpt(Text)} does not fit decimal({precision},{scale})")
             : unscaled.ToByteArray(isBigEndian: true);
     }
 

@@ -117,7 +117,7 @@ internal static class RowJson
         (DataKind.Boolean, JsonValueKind.True or JsonValueKind.False) => json.GetBoolean(),
         (_, JsonValueKind.Number) when type.Kind is >= DataKind.Int16 and <= DataKind.Decimal => Parse(type, json.GetRawText()),
         (_, JsonValueKind.String) => Parse(type, json.GetString()!),
-        _ => throw Misfit.Of(json.GetRawText(), type),
+        _ => throw TypeMismatch.Of(json.GetRawText(), type),
     };
 
     /// <summary>The inverse of <see cref="ToText"/> for scalars.</summary>
@@ -138,7 +138,7 @@ internal static class RowJson
         DataKind.Timestamp or DataKind.TimestampTz => IsoTime.ParseTimestamp(text, type.Kind == DataKind.TimestampTz),
         DataKind.Uuid when Guid.TryParse(text, out var id) => id,
         _ => (object?)null,
-    } ?? throw Misfit.Of(text, type);
+    } ?? throw TypeMismatch.Of(text, type);
 
     /// <summary>The parser turns a number that is too large into infinity.</summary>
     private static bool Fits(double number, string text) => double.IsFinite(number) || !char.IsAsciiDigit(text[^1]);
@@ -155,9 +155,9 @@ internal static class RowJson
                 if (at >= 0) values[at] = Read(type.Fields[at].Type, member.Value, isInput);
                 else if (isInput) throw new FormatException($"the schema has only {string.Join(", ", type.Fields.Select(f => f.Name))}");
             }
-            catch (FormatException cause) when (Misfit.IsUnnamed(cause))
+            catch (FormatException cause) when (TypeMismatch.IsUnnamed(cause))
             {
-                throw Misfit.InField(member.Name, cause);
+                throw TypeMismatch.InField(member.Name, cause);
             }
         }
 

@@ -12,7 +12,7 @@ internal static class Compatibility
 
     /// <param name="earlier">The earlier versions, oldest first.</param>
     /// <returns>Why the candidate is incompatible; null if it is compatible.</returns>
-    public static string? FindProblem(RegistryState state, string level, Candidate candidate, IEnumerable<SubjectVersion> earlier, CancellationToken ct)
+    public static string? FindProblem(RegistryState state, string level, CandidateSchema candidate, IEnumerable<SubjectVersion> earlier, CancellationToken ct)
     {
         if (level == None) return null;
         foreach (var version in level.EndsWith("_TRANSITIVE", StringComparison.Ordinal) ? earlier.Reverse() : earlier.TakeLast(1))
@@ -20,7 +20,7 @@ internal static class Compatibility
             ct.ThrowIfCancellationRequested();
             var text = state.Text(version.Id);
             if (text.Type != candidate.Text.Type) return $"it is {candidate.Text.Type}, and version {version.Version} is {text.Type}";
-            var old = Candidate.Parse(state, text);
+            var old = CandidateSchema.Parse(state, text);
             if (!level.StartsWith("FORWARD", StringComparison.Ordinal) && candidate.Parsed.FindProblemReading(old, new(ct)) is { } backward)
             {
                 return $"it cannot read what version {version.Version} writes: {backward}";

@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Schemas;
 /// <param name="parameter">The unescaped value of a route parameter, or null if the route does not have it.</param>
 internal sealed class RegistryCall(SchemaStore store, RegistryRequest request, Func<string, string?> parameter, CancellationToken ct)
 {
-    private const int SubjectLettersMax = 500;
+    private const int SubjectLengthMax = 500;
 
     public RegistryRequest Request => request;
 
@@ -41,15 +41,15 @@ internal sealed class RegistryCall(SchemaStore store, RegistryRequest request, F
 
     public async Task<object> ChangeAsync(AccessOperation operation, Func<RegistryState, Decision> decide)
     {
-        if (Scope is not null && (Scope.Length is 0 or > SubjectLettersMax || Scope.Any(char.IsControl)))
+        if (Scope is not null && (Scope.Length is 0 or > SubjectLengthMax || Scope.Any(char.IsControl)))
         {
             throw new RegistryException(
-                RegistryError.InvalidSubject, $"'{Scope}' cannot be a subject. Use 1 to {SubjectLettersMax} printable characters.");
+                RegistryError.InvalidSubject, $"'{Scope}' cannot be a subject. Use 1 to {SubjectLengthMax} printable characters.");
         }
 
         request.Demand(operation, Scope);
         string? audited = null;
-        return (await store.ChangeAsync(Audited, ct).ConfigureAwait(false)).Answer;
+        return (await store.ChangeAsync(Audited, ct).ConfigureAwait(false)).Response;
 
         // Before the write, so that the audit log also has the change of a client that disconnects early.
         Decision Audited(RegistryState state)

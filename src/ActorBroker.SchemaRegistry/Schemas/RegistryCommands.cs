@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Schemas;
 internal static class RegistryCommands
 {
     /// <summary>Every node that serves requests holds all schemas in memory.</summary>
-    private const long LettersMax = 64 * 1024 * 1024;
+    private const long CharactersMax = 64 * 1024 * 1024;
     private const int VersionsMax = 100_000;
     private const int UserShares = 8;
 
@@ -21,7 +21,7 @@ internal static class RegistryCommands
 
     public static Decision Register(RegistryState state, RegistryRequest request, string subject, CancellationToken ct)
     {
-        var candidate = Candidate.Of(state, request);
+        var candidate = CandidateSchema.Of(state, request);
         var (versions, level) = (state.VersionsOf(subject, withDeleted: false), state.LevelOf(subject));
         if (candidate.Id is { } id) return RegistryModes.ImportVersion(state, request, subject, candidate, id);
         if (candidate.FindIn(state, versions) is { } known) return new(new SchemaView(state.Text(known.Id), known));
@@ -33,7 +33,7 @@ internal static class RegistryCommands
                 $"Schema being registered is incompatible with an earlier schema for subject \"{subject}\": {problem}. Change it, or the level {level} (PUT /config/{subject}).");
         }
 
-        CheckRoom(state, request);
+        CheckCapacity(state, request);
         var same = candidate.FindIn(state, state.All(withDeleted: true));
         var added = new SubjectVersion(subject, state.NextVersion(subject), same?.Id ?? state.NextId);
         if (candidate.Version is { } wanted && wanted != added.Version)
@@ -47,20 +47,20 @@ internal static class RegistryCommands
             new VersionAdded(subject, added.Version, added.Id, request.User) { Text = same is null ? candidate.Text : null });
     }
 
-    public static void CheckRoom(RegistryState state, RegistryRequest request)
+    public static void CheckCapacity(RegistryState state, RegistryRequest request)
     {
-        if (state.All(withDeleted: true).Count() >= VersionsMax || LettersOf(state.Texts.Values) >= LettersMax)
+        if (state.All(withDeleted: true).Count() >= VersionsMax || CharactersOf(state.Texts.Values) >= CharactersMax)
         {
-            throw new RegistryException(RegistryError.NotPermitted, $"The registry is full: it holds {VersionsMax} versions and {LettersMax} characters at most. Delete some with permanent=true.");
+            throw new RegistryException(RegistryError.NotPermitted, $"The registry is full: it holds {VersionsMax} versions and {CharactersMax} characters at most. Delete some with permanent=true.");
         }
 
         if (request.User is { } user && state.All(withDeleted: true).Where(each => each.User == user).ToArray() is var own
-            && (own.Length >= VersionsMax / UserShares || LettersOf(own.DistinctBy(each => each.Id).Select(each => state.Text(each.Id))) >= LettersMax / UserShares))
+            && (own.Length >= VersionsMax / UserShares || CharactersOf(own.DistinctBy(each => each.Id).Select(each => state.Text(each.Id))) >= CharactersMax / UserShares))
         {
-            throw new RegistryException(RegistryError.NotPermitted, $"{user} has the {VersionsMax / UserShares} versions or {LettersMax / UserShares} characters that one user may have. Delete some with permanent=true.");
+            throw new RegistryException(RegistryError.NotPermitted, $"{user} has the {VersionsMax / UserShares} versions or {CharactersMax / UserShares} characters that one user may have. Delete some with permanent=true.");
         }
 
-        static long LettersOf(IEnumerable<SchemaText> texts) => texts.Sum(text => (long)text.Schema.Length + text.References.Sum(each => each.Name.Length));
+        static long CharactersOf(IEnumerable<SchemaText> texts) => texts.Sum(text => (long)text.Schema.Length + text.References.Sum(each => each.Name.Length));
     }
 
     public static Decision DeleteSubject(RegistryState state, string subject, bool isPermanent)

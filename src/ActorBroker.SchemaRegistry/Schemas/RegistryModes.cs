@@ -16,9 +16,9 @@ internal static class RegistryModes
     /// <inheritdoc cref="Of"/>
     public static Decision Set(RegistryState state, RegistryRequest request, string? subject)
     {
-        var given = RegistryJson.Read<Body>(request.Body.Span).Mode;
-        var mode = Array.Find(Modes, each => each.Equals(given, StringComparison.OrdinalIgnoreCase))
-            ?? throw new RegistryException(RegistryError.InvalidMode, $"'{given}' is not a mode. Use one of: {string.Join(", ", Modes)}.");
+        var requested = RegistryJson.Read<Body>(request.Body.Span).Mode;
+        var mode = Array.Find(Modes, each => each.Equals(requested, StringComparison.OrdinalIgnoreCase))
+            ?? throw new RegistryException(RegistryError.InvalidMode, $"'{requested}' is not a mode. Use one of: {string.Join(", ", Modes)}.");
         var existing = subject is null ? state.All(withDeleted: false) : state.VersionsOf(subject, withDeleted: false);
         return mode == Import && Of(state, subject) != Import && !request.Flag("force") && existing.Any()
             ? throw NotPermitted("Cannot import since found existing subjects. Set force=true to import beside them.")
@@ -42,7 +42,7 @@ internal static class RegistryModes
     }
 
     /// <summary>Compatibility is not checked: the versions were accepted by the registry that they come from.</summary>
-    public static Decision ImportVersion(RegistryState state, RegistryRequest request, string subject, Candidate candidate, int id)
+    public static Decision ImportVersion(RegistryState state, RegistryRequest request, string subject, CandidateSchema candidate, int id)
     {
         var (versions, existing) = (state.VersionsOf(subject, withDeleted: true), state.Tokens.ContainsKey(id) ? state.Text(id) : null);
         var same = versions.FindLast(each => candidate.Version is { } wanted ? each.Version == wanted : each.Id == id && !each.IsDeleted);
@@ -57,7 +57,7 @@ internal static class RegistryModes
         request.Demand(AccessOperation.AlterConfigs, null);
         if (isOtherSchema) throw NotPermitted($"Overwrite new schema with id {id} is not permitted: another schema has that ID.");
         if (same is not null) throw NotPermitted($"Version {same.Version} of subject '{subject}' exists with ID {same.Id}, not {id}.");
-        RegistryCommands.CheckRoom(state, request);
+        RegistryCommands.CheckCapacity(state, request);
         var added = new SubjectVersion(subject, candidate.Version ?? state.NextVersion(subject), id);
         return new(
             new SchemaView(candidate.Text, added),

@@ -9,7 +9,7 @@ namespace ActorBroker.Connect.Schemas;
 /// <summary>Serves read-only requests. Lists contain only what the client is authorized to describe.</summary>
 internal sealed class RegistryQueries(RegistryState state, RegistryRequest request)
 {
-    private const int ListedLettersMax = 4 * 1024 * 1024;
+    private const int ListedCharactersMax = 4 * 1024 * 1024;
 
     /// <summary>Descriptors as text. Printing parses three schemas, and every deserializer asks for the same ones.</summary>
     private static readonly ConditionalWeakTable<SchemaText, SchemaText> Printed = [];
@@ -22,8 +22,8 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     public object Schemas()
     {
         var page = Page(request.Flag("latestOnly") ? Listed().GroupBy(each => each.Subject, (_, versions) => versions.Last()) : Listed());
-        return page.Sum(each => (long)state.Text(each.Id).Schema.Length) is > ListedLettersMax and var letters
-            ? throw new RegistryException(RegistryError.BadRequest, $"These schemas have {letters} characters, and a response has {ListedLettersMax} at most. Use offset and limit.")
+        return page.Sum(each => (long)state.Text(each.Id).Schema.Length) is > ListedCharactersMax and var characters
+            ? throw new RegistryException(RegistryError.BadRequest, $"These schemas have {characters} characters, and a response has {ListedCharactersMax} at most. Use offset and limit.")
             : page.Select(ViewOf).ToArray();
     }
 
@@ -42,7 +42,7 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     public PayloadDecoder Decoder(string id)
     {
         var text = state.Text(Holders(id)[0].Id);
-        return new(text.Type, Candidate.Parse(state, text));
+        return new(text.Type, CandidateSchema.Parse(state, text));
     }
 
     public object SubjectsWith(string id) => Page(Holders(id).Where(IsShown).Select(each => each.Subject).Distinct());
@@ -56,7 +56,7 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     public SchemaView LookUp(string subject)
     {
         var versions = state.Subject(subject, request.WantsDeleted);
-        return ViewOf(Candidate.Of(state, request).FindIn(state, versions) ?? throw new RegistryException(RegistryError.SchemaNotFound, $"Schema not found in subject '{subject}'."));
+        return ViewOf(CandidateSchema.Of(state, request).FindIn(state, versions) ?? throw new RegistryException(RegistryError.SchemaNotFound, $"Schema not found in subject '{subject}'."));
     }
 
     /// <param name="version">Null tests against all versions that a registration would be checked against.</param>
@@ -64,7 +64,7 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
     {
         var live = state.VersionsOf(subject, withDeleted: false);
         var earlier = version is null ? live : RegistryState.IsLatest(version) ? live.TakeLast(1) : [state.Version(subject, version, withDeleted: false)];
-        var candidate = Candidate.Of(state, request);
+        var candidate = CandidateSchema.Of(state, request);
         if (candidate.FindIn(state, live) is null) candidate.CheckAsNew(ct);
         var problem = Compatibility.FindProblem(state, state.LevelOf(subject), candidate, earlier, ct);
         return new { is_compatible = problem is null, messages = request.Flag("verbose") ? new[] { problem }.OfType<string>() : null };
@@ -102,12 +102,12 @@ internal sealed class RegistryQueries(RegistryState state, RegistryRequest reque
         if (text.Type != ProtobufSchema.Type) return text;
         if (request.Query("format") == "serialized")
         {
-            return text with { Schema = ((ProtobufSchema)Candidate.Parse(state, text)).Serialized };
+            return text with { Schema = ((ProtobufSchema)CandidateSchema.Parse(state, text)).Serialized };
         }
 
         return Base64.IsValid(text.Schema)
             ? Printed.GetValue(
-                text, _ => text with { Schema = ProtoPrinter.Print(text.Schema, Candidate.ImportsOf(state, text)) ?? text.Schema })
+                text, _ => text with { Schema = ProtoPrinter.Print(text.Schema, CandidateSchema.ImportsOf(state, text)) ?? text.Schema })
             : text;
     }
 }

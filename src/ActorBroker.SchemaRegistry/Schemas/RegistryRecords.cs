@@ -69,7 +69,7 @@ internal static class RegistryJson
 
     public static byte[] Write<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, Options);
 
-    public static RegistryAnswer Answer(object value, int status = 200) => new(status, JsonSerializer.Serialize(value, Options));
+    public static RegistryAnswer Respond(object value, int status = 200) => new(status, JsonSerializer.Serialize(value, Options));
 
     /// <param name="what">The name of the input in the error message.</param>
     public static T Read<T>(ReadOnlySpan<byte> json, string what = "The body", RegistryError error = RegistryError.BadRequest)

@@ -115,7 +115,7 @@ internal sealed record RegistryState
                 Tokens = Tokens.ContainsKey(added.Id) ? Tokens : Tokens.Add(added.Id, token),
                 LastId = Math.Max(LastId, added.Id),
             },
-            VersionsDeleted deleted => deleted.IsPermanent ? Erased(deleted) : Hidden(deleted),
+            VersionsDeleted deleted => deleted.IsPermanent ? PermanentlyDeleted(deleted) : SoftDeleted(deleted),
             LevelSet set => Configured(set.Subject ?? "", set),
             _ => this,
         };
@@ -142,13 +142,13 @@ internal sealed record RegistryState
     };
 
     /// <summary>Soft-deletes versions. Deleting a subject's last version also removes its compatibility level.</summary>
-    private RegistryState Hidden(VersionsDeleted deleted)
+    private RegistryState SoftDeleted(VersionsDeleted deleted)
     {
         var versions = VersionsOf(deleted.Subject, withDeleted: true).ConvertAll(each => deleted.Versions.Contains(each.Version) ? each with { IsDeleted = true } : each);
         return this with { Subjects = Subjects.SetItem(deleted.Subject, versions), Levels = versions.TrueForAll(each => each.IsDeleted) ? Levels.Remove(deleted.Subject) : Levels };
     }
 
-    private RegistryState Erased(VersionsDeleted deleted)
+    private RegistryState PermanentlyDeleted(VersionsDeleted deleted)
     {
         var before = VersionsOf(deleted.Subject, withDeleted: true);
         var left = before.RemoveAll(each => deleted.Versions.Contains(each.Version));

@@ -8,7 +8,7 @@ namespace ActorBroker.Connect.Schemas;
 public sealed class SchemaRegistry
 {
     /// <summary>The topic that stores the registry. The first request creates it.</summary>
-    public const string Topic = OwnNames.Schemas;
+    public const string Topic = InternalNames.Schemas;
 
     private readonly SchemaStore _store;
 
@@ -56,8 +56,8 @@ public sealed class SchemaRegistry
     {
         try
         {
-            var answer = await route.ServeAsync(new(_store, request, parameter, ct)).ConfigureAwait(false);
-            return answer is string schema ? new(200, schema) : RegistryJson.Answer(answer);
+            var response = await route.ServeAsync(new(_store, request, parameter, ct)).ConfigureAwait(false);
+            return response is string schema ? new(200, schema) : RegistryJson.Respond(response);
         }
         catch (RegistryException cause)
         {
@@ -78,5 +78,5 @@ public sealed class SchemaRegistry
     }
 
     private static RegistryAnswer Refusal(RegistryError error, string message) =>
-        RegistryJson.Answer(new { error_code = (int)error, message }, (int)error < 1000 ? (int)error : (int)error / 100);
+        RegistryJson.Respond(new { error_code = (int)error, message }, (int)error < 1000 ? (int)error : (int)error / 100);
 }

@@ -12,8 +12,8 @@ internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func
 {
     private static readonly TopicPartition Partition = new(SchemaRegistry.Topic, 0);
     private readonly BrokerClient _client = client;
-    private readonly Lane _reading = new(system);
-    private readonly Lane _deciding = new(system);
+    private readonly SerialExecutor _reading = new(system);
+    private readonly SerialExecutor _deciding = new(system);
 
     /// <summary>Accessed only by jobs of <see cref="_reading"/>.</summary>
     private (Guid Topic, long Next, RegistryState State) _known = (Guid.Empty, 0, new());
@@ -87,6 +87,6 @@ internal sealed class SchemaStore(BrokerClient client, ActorSystem? system, Func
     }
 }
 
-/// <param name="Answer">The response to send once the change is accepted.</param>
+/// <param name="Response">The response to send once the change is accepted.</param>
 /// <param name="Change">Null if nothing needs to change.</param>
-internal sealed record Decision(object Answer, RegistryChange? Change = null);
+internal sealed record Decision(object Response, RegistryChange? Change = null);

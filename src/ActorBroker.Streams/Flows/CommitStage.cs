@@ -28,8 +28,8 @@ internal sealed class CommitStage : GraphStageWithMaterializedValue<SinkShape<Co
 
         private readonly Inlet<CommittableOffset> _in;
         private readonly TaskCompletionSource<Done> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private readonly Dictionary<ConsumerHold, Dictionary<TopicPartition, Offset>> _waiting = [];
-        private readonly HashSet<ConsumerHold> _joined = [];
+        private readonly Dictionary<ConsumerLease, Dictionary<TopicPartition, Offset>> _waiting = [];
+        private readonly HashSet<ConsumerLease> _joined = [];
         private readonly Action<Exception?> _onCommitted;
         private int _count;
         private bool _isCommitting;
@@ -54,14 +54,14 @@ internal sealed class CommitStage : GraphStageWithMaterializedValue<SinkShape<Co
                 offset.Hold.Join();
             }
 
-            if (!_waiting.TryGetValue(offset.Hold, out var positions))
+            if (!_waiting.TryGetValue(offset.Hold, out var offsets))
             {
-                _waiting.Add(offset.Hold, positions = []);
+                _waiting.Add(offset.Hold, offsets = []);
             }
 
-            if (!positions.TryGetValue(offset.Partition, out var before) || offset.Next > before)
+            if (!offsets.TryGetValue(offset.Partition, out var before) || offset.Next > before)
             {
-                positions[offset.Partition] = offset.Next;
+                offsets[offset.Partition] = offset.Next;
             }
 
             _count++;
@@ -110,19 +110,19 @@ internal sealed class CommitStage : GraphStageWithMaterializedValue<SinkShape<Co
             _ = CommitAsync(all);
         }
 
-        private async Task CommitAsync(KeyValuePair<ConsumerHold, Dictionary<TopicPartition, Offset>>[] all)
+        private async Task CommitAsync(KeyValuePair<ConsumerLease, Dictionary<TopicPartition, Offset>>[] all)
         {
             Exception? failure = null;
             try
             {
-                foreach (var (hold, positions) in all)
+                foreach (var (hold, offsets) in all)
                 {
-                    await hold.CommitAsync(positions).ConfigureAwait(false);
+                    await hold.CommitAsync(offsets).ConfigureAwait(false);
                 }
             }
-            catch (Exception refused)
+            catch (Exception error)
             {
-                failure = refused;
+                failure = error;
             }
 
             _onCommitted(failure);

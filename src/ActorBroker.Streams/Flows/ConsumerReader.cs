@@ -3,7 +3,7 @@ using ActorBroker.Client;
 namespace ActorBroker.Streams;
 
 /// <summary>A subscribed or assigned consumer, and the object that controls its lifetime.</summary>
-internal sealed record OpenConsumer<TKey, TValue>(Consumer<TKey, TValue> Consumer, ConsumerHold Hold);
+internal sealed record OpenConsumer<TKey, TValue>(Consumer<TKey, TValue> Consumer, ConsumerLease Hold);
 
 /// <summary>Reads a consumer's records one at a time without blocking the stage.</summary>
 /// <remarks>Owner: the stage.</remarks>
@@ -15,7 +15,7 @@ internal sealed class ConsumerReader<TKey, TValue>(OpenConsumer<TKey, TValue> op
 
     public Consumer<TKey, TValue> Consumer => open.Consumer;
 
-    public ConsumerHold Hold => open.Hold;
+    public ConsumerLease Hold => open.Hold;
 
     public ConsumeResult<TKey, TValue> Current => _records.Current;
 
@@ -34,14 +34,14 @@ internal sealed class ConsumerReader<TKey, TValue>(OpenConsumer<TKey, TValue> op
             return _waiting;
         }
 
-        _ = TellAsync(_waiting);
+        _ = NotifyAsync(_waiting);
         return null;
     }
 
     /// <summary>Stops reading. The consumer closes once the emitted records are committed, or at once after a failure.</summary>
     public void End(bool hasFailed) => _ = EndAsync(hasFailed);
 
-    private async Task TellAsync(Task<bool> next)
+    private async Task NotifyAsync(Task<bool> next)
     {
         await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         onNext(next);

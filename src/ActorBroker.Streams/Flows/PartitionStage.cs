@@ -163,7 +163,7 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
             {
                 (_logic, _partition) = (logic, partition);
                 _to = new SubSourceOutlet<Committable<TKey, TValue>>(logic, $"{partition}");
-                _to.SetHandler(new LambdaOutHandler(GiveOut, _ => OnCancelled()));
+                _to.SetHandler(new LambdaOutHandler(PushNext, _ => OnCancelled()));
             }
 
             public IGraph<SourceShape<Committable<TKey, TValue>>, Akka.NotUsed> Records => _to.Source;
@@ -184,7 +184,7 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
 
                 if (_to.IsAvailable)
                 {
-                    GiveOut();
+                    PushNext();
                 }
             }
 
@@ -196,7 +196,7 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
                 _to.Complete();
             }
 
-            private void GiveOut()
+            private void PushNext()
             {
                 if (!_waiting.TryDequeue(out var record))
                 {
@@ -209,7 +209,7 @@ internal sealed class PartitionStage<TKey, TValue>(Func<Func<PartitionsRevoked, 
                     _logic._reader!.Consumer.Resume(_partition);
                 }
 
-                _to.Push(BrokerStreams.Give(_logic._reader!.Hold, record));
+                _to.Push(BrokerStreams.ToCommittable(_logic._reader!.Hold, record));
             }
 
             /// <summary>The substream was cancelled. Its partition stays assigned to this member, but paused.</summary>

@@ -18,11 +18,11 @@ internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>>
     private sealed class Logic : InAndOutGraphStageLogic
     {
         /// <summary>The maximum number of records in flight. The producer separately limits their bytes.</summary>
-        private const int UnderWayMax = 10_000;
+        private const int InFlightMax = 10_000;
 
         private readonly ProduceStage<TKey, TValue, T> _stage;
         private readonly Func<Producer<TKey, TValue>> _open;
-        private readonly Queue<(Task<RecordMetadata> Written, T With)> _underWay = [];
+        private readonly Queue<(Task<RecordMetadata> Written, T With)> _inFlight = [];
         private readonly Action<Task<RecordMetadata>> _onWritten;
         private Producer<TKey, TValue>? _producer;
         private Task<RecordMetadata>? _awaited;
@@ -31,7 +31,7 @@ internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>>
             : base(stage.Shape)
         {
             (_stage, _open) = (stage, open);
-            _onWritten = GetAsyncCallback<Task<RecordMetadata>>(_ => GiveOut());
+            _onWritten = GetAsyncCallback<Task<RecordMetadata>>(_ => PushNext());
             SetHandler(stage._in, this);
             SetHandler(stage._out, this);
         }
@@ -45,16 +45,16 @@ internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>>
         public override void OnPush()
         {
             var (record, with) = Grab(_stage._in);
-            _underWay.Enqueue((_producer!.SendAsync(record), with));
-            GiveOut();
-            AskForMore();
+            _inFlight.Enqueue((_producer!.SendAsync(record), with));
+            PushNext();
+            PullIfRoom();
         }
 
-        public override void OnPull() => GiveOut();
+        public override void OnPull() => PushNext();
 
         public override void OnUpstreamFinish()
         {
-            if (_underWay.Count == 0)
+            if (_inFlight.Count == 0)
             {
                 CompleteStage();
             }
@@ -62,17 +62,17 @@ internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>>
 
         public override void PostStop() => _ = _producer?.DisposeAsync().AsTask();
 
-        private void AskForMore()
+        private void PullIfRoom()
         {
-            if (_underWay.Count < UnderWayMax && !IsClosed(_stage._in) && !HasBeenPulled(_stage._in))
+            if (_inFlight.Count < InFlightMax && !IsClosed(_stage._in) && !HasBeenPulled(_stage._in))
             {
                 Pull(_stage._in);
             }
         }
 
-        private void GiveOut()
+        private void PushNext()
         {
-            if (!_underWay.TryPeek(out var first) || !IsAvailable(_stage._out))
+            if (!_inFlight.TryPeek(out var first) || !IsAvailable(_stage._out))
             {
                 return;
             }
@@ -82,7 +82,7 @@ internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>>
                 if (_awaited != first.Written)
                 {
                     _awaited = first.Written;
-                    _ = TellAsync(first.Written);
+                    _ = NotifyAsync(first.Written);
                 }
 
                 return;
@@ -94,18 +94,18 @@ internal sealed class ProduceStage<TKey, TValue, T>(Func<Producer<TKey, TValue>>
                 return;
             }
 
-            _underWay.Dequeue();
+            _inFlight.Dequeue();
             Push(_stage._out, (first.Written.Result, first.With));
-            if (_underWay.Count == 0 && IsClosed(_stage._in))
+            if (_inFlight.Count == 0 && IsClosed(_stage._in))
             {
                 CompleteStage();
                 return;
             }
 
-            AskForMore();
+            PullIfRoom();
         }
 
-        private async Task TellAsync(Task<RecordMetadata> written)
+        private async Task NotifyAsync(Task<RecordMetadata> written)
         {
             await ((Task)written).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _onWritten(written);

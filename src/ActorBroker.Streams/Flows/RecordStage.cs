@@ -6,9 +6,9 @@ namespace ActorBroker.Streams;
 
 /// <summary>A source that emits a consumer's records on demand.</summary>
 /// <param name="open">Creates a subscribed or assigned consumer.</param>
-/// <param name="give">Maps a record to the emitted element.</param>
+/// <param name="toElement">Maps a record to the emitted element.</param>
 internal sealed class RecordStage<TKey, TValue, TOut>(
-    Func<OpenConsumer<TKey, TValue>> open, Func<ConsumerHold, ConsumeResult<TKey, TValue>, TOut> give) : GraphStageWithMaterializedValue<SourceShape<TOut>, SourceControl>
+    Func<OpenConsumer<TKey, TValue>> open, Func<ConsumerLease, ConsumeResult<TKey, TValue>, TOut> toElement) : GraphStageWithMaterializedValue<SourceShape<TOut>, SourceControl>
 {
     private readonly Outlet<TOut> _out = new("records");
 
@@ -17,24 +17,24 @@ internal sealed class RecordStage<TKey, TValue, TOut>(
     public override ILogicAndMaterializedValue<SourceControl> CreateLogicAndMaterializedValue(Attributes inheritedAttributes)
     {
         var control = new SourceControl();
-        return new LogicAndMaterializedValue<SourceControl>(new Logic(this, open, give, control), control);
+        return new LogicAndMaterializedValue<SourceControl>(new Logic(this, open, toElement, control), control);
     }
 
     private sealed class Logic : OutGraphStageLogic
     {
         private readonly Outlet<TOut> _out;
         private readonly Func<OpenConsumer<TKey, TValue>> _open;
-        private readonly Func<ConsumerHold, ConsumeResult<TKey, TValue>, TOut> _give;
+        private readonly Func<ConsumerLease, ConsumeResult<TKey, TValue>, TOut> _toElement;
         private readonly SourceControl _control;
         private readonly Action<Task<bool>> _onNext;
         private ConsumerReader<TKey, TValue>? _reader;
         private bool _hasFailed;
 
         public Logic(
-            RecordStage<TKey, TValue, TOut> stage, Func<OpenConsumer<TKey, TValue>> open, Func<ConsumerHold, ConsumeResult<TKey, TValue>, TOut> give, SourceControl control)
+            RecordStage<TKey, TValue, TOut> stage, Func<OpenConsumer<TKey, TValue>> open, Func<ConsumerLease, ConsumeResult<TKey, TValue>, TOut> toElement, SourceControl control)
             : base(stage.Shape)
         {
-            (_out, _open, _give, _control) = (stage._out, open, give, control);
+            (_out, _open, _toElement, _control) = (stage._out, open, toElement, control);
             _onNext = GetAsyncCallback<Task<bool>>(OnNext);
             SetHandler(_out, this);
         }
@@ -80,7 +80,7 @@ internal sealed class RecordStage<TKey, TValue, TOut>(
             }
             else
             {
-                Push(_out, _give(_reader!.Hold, _reader.Current));
+                Push(_out, _toElement(_reader!.Hold, _reader.Current));
             }
         }
     }

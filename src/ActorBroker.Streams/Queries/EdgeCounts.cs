@@ -8,9 +8,9 @@ namespace ActorBroker.Streams.Queries;
 internal sealed class EdgeCounts(Topology topology)
 {
     private readonly Dictionary<string, StrongBox<long>> _read = [];
-    private readonly Dictionary<(Part Part, string Topic), StrongBox<long>> _written = [];
+    private readonly Dictionary<(Subtopology Part, string Topic), StrongBox<long>> _written = [];
     private (string? Topic, StrongBox<long> Count) _lastRead;
-    private (Part? Part, string? Topic, StrongBox<long> Count) _lastWritten;
+    private (Subtopology? Part, string? Topic, StrongBox<long> Count) _lastWritten;
 
     /// <summary>Counts a consumed record. Only one subtopology reads each topic.</summary>
     public void Read(string topic)
@@ -19,9 +19,9 @@ internal sealed class EdgeCounts(Topology topology)
         _lastRead.Count.Value++;
     }
 
-    public void Wrote(Part part, string topic)
+    public void Wrote(Subtopology subtopology, string topic)
     {
-        if (_lastWritten.Part != part || _lastWritten.Topic != topic) _lastWritten = (part, topic, CountOf(_written, (part, topic)));
+        if (_lastWritten.Part != subtopology || _lastWritten.Topic != topic) _lastWritten = (subtopology, topic, CountOf(_written, (subtopology, topic)));
         _lastWritten.Count.Value++;
     }
 
@@ -29,10 +29,10 @@ internal sealed class EdgeCounts(Topology topology)
     /// <param name="seconds">The time since the last call.</param>
     public PartReport[] Take(double seconds)
     {
-        return [.. topology.Sources.Select(source => source.Part.Root).Distinct().Select(part => new PartReport(
-            [.. topology.Operators.Where(each => each.Part.Root == part).Select(each => each.Operator)],
-            [.. topology.Sources.Where(source => source.Part.Root == part).Select(source => Edge(source.Topic, CountOf(_read, source.Topic)))],
-            [.. WrittenBy(part).Select(topic => Edge(topic, CountOf(_written, (part, topic))))]))];
+        return [.. topology.Sources.Select(source => source.Subtopology.Root).Distinct().Select(subtopology => new PartReport(
+            [.. topology.Operators.Where(each => each.Part.Root == subtopology).Select(each => each.Operator)],
+            [.. topology.Sources.Where(source => source.Subtopology.Root == subtopology).Select(source => Edge(source.Topic, CountOf(_read, source.Topic)))],
+            [.. WrittenBy(subtopology).Select(topic => Edge(topic, CountOf(_written, (subtopology, topic))))]))];
 
         EdgeReport Edge(string topic, StrongBox<long> count)
         {
@@ -45,7 +45,7 @@ internal sealed class EdgeCounts(Topology topology)
     private static StrongBox<long> CountOf<TKey>(Dictionary<TKey, StrongBox<long>> counts, TKey key)
         where TKey : notnull => counts.TryGetValue(key, out var count) ? count : counts[key] = new StrongBox<long>();
 
-    private IEnumerable<string> WrittenBy(Part part) => topology.Sources.Where(source => source.WrittenBy?.Root == part).Select(source => source.Topic)
-        .Concat(topology.Outlets.Where(each => each.Part.Root == part).Select(each => each.Topic))
+    private IEnumerable<string> WrittenBy(Subtopology subtopology) => topology.Sources.Where(source => source.WrittenBy?.Root == subtopology).Select(source => source.Topic)
+        .Concat(topology.Outlets.Where(each => each.Part.Root == subtopology).Select(each => each.Topic))
         .Append(topology.DeadLetterTopic).OfType<string>().Distinct();
 }

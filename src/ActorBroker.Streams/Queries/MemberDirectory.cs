@@ -19,12 +19,12 @@ internal sealed class MemberDirectory : IAsyncDisposable
     /// <summary>The address of the member that most recently reported owning the partition; null if no member with an address did.</summary>
     public string? Find(string store, int partition)
     {
-        var (found, said) = (default(string), default(Offset));
+        var (found, foundAt) = (default(string), default(Offset));
         foreach (var (report, at) in _members.Values)
         {
-            if (report.Address is not null && (found is null || at > said) && report.Stores.TryGetValue(store, out var partitions) && partitions.Contains(partition))
+            if (report.Address is not null && (found is null || at > foundAt) && report.Stores.TryGetValue(store, out var partitions) && partitions.Contains(partition))
             {
-                (found, said) = (report.Address, at);
+                (found, foundAt) = (report.Address, at);
             }
         }
 

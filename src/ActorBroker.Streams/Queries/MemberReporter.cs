@@ -9,26 +9,26 @@ namespace ActorBroker.Streams.Queries;
 internal sealed class MemberReporter(Topology topology, string member, BrokerClient client, StreamOptions options, ILoggingAdapter log) : IAsyncDisposable
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PublishTimeout = TimeSpan.FromSeconds(1);
     private readonly Producer<string, string?> _producer = client.CreateProducer<string, string?>();
-    private Task _telling = Task.CompletedTask;
-    private bool _hasNews = true;
-    private long _toldAt = options.Clock.GetTimestamp();
+    private Task _publishing = Task.CompletedTask;
+    private bool _hasChanged = true;
+    private long _publishedAt = options.Clock.GetTimestamp();
     private long _read;
     private long _written;
 
     public EdgeCounts Edges { get; } = new(topology);
 
     /// <summary>Notes that the assignment has changed, so that a report is due.</summary>
-    public void HasNews() => _hasNews = true;
+    public void MarkChanged() => _hasChanged = true;
 
     public void Count(int read, int written) => (_read, _written) = (_read + read, _written + written);
 
     /// <summary>Publishes a report if one is due.</summary>
-    public void Tell(Func<(IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions)> describe)
+    public void PublishIfDue(Func<(IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions)> describe)
     {
-        var since = options.Clock.GetElapsedTime(_toldAt);
-        if (!_telling.IsCompleted || (!_hasNews && since < Interval))
+        var since = options.Clock.GetElapsedTime(_publishedAt);
+        if (!_publishing.IsCompleted || (!_hasChanged && since < Interval))
         {
             return;
         }
@@ -39,24 +39,24 @@ internal sealed class MemberReporter(Topology topology, string member, BrokerCli
         {
             Parts = Edges.Take(seconds),
         };
-        (_hasNews, _toldAt, _read, _written) = (false, options.Clock.GetTimestamp(), 0, 0);
-        _telling = WriteAsync(JsonSerializer.Serialize(report, JsonSerializerOptions.Web));
+        (_hasChanged, _publishedAt, _read, _written) = (false, options.Clock.GetTimestamp(), 0, 0);
+        _publishing = WriteAsync(JsonSerializer.Serialize(report, JsonSerializerOptions.Web));
     }
 
     /// <summary>Publishes a report now and waits briefly for it. The report must stop listing revoked partitions before their new owner reads it.</summary>
-    public async Task TellNowAsync(Func<(IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions)> describe)
+    public async Task PublishNowAsync(Func<(IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions)> describe)
     {
-        using var patience = new CancellationTokenSource(EndPatience, options.Clock);
-        await _telling.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _hasNews = true;
-        Tell(describe);
-        await _telling.WaitAsync(patience.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        using var timeout = new CancellationTokenSource(PublishTimeout, options.Clock);
+        await _publishing.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _hasChanged = true;
+        PublishIfDue(describe);
+        await _publishing.WaitAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     /// <summary>Deletes this member's report, so that no more queries are routed to it.</summary>
     public async ValueTask DisposeAsync()
     {
-        await Task.WhenAny(WriteAsync(null), Task.Delay(EndPatience, options.Clock)).ConfigureAwait(false);
+        await Task.WhenAny(WriteAsync(null), Task.Delay(PublishTimeout, options.Clock)).ConfigureAwait(false);
         await _producer.DisposeAsync().ConfigureAwait(false);
     }
 
@@ -66,9 +66,9 @@ internal sealed class MemberReporter(Topology topology, string member, BrokerCli
         {
             await _producer.SendAsync(new ProducerRecord<string, string?>(topology.MembersTopic, member, report)).ConfigureAwait(false);
         }
-        catch (BrokerException later)
+        catch (BrokerException error)
         {
-            log.Debug("{0}: could not publish this member's state: {1}", topology.Name, later.Message);
+            log.Debug("{0}: could not publish this member's state: {1}", topology.Name, error.Message);
         }
     }
 }

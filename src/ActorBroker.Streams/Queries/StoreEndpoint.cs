@@ -16,7 +16,7 @@ namespace ActorBroker.Streams.Queries;
 internal sealed class StoreEndpoint : IAsyncDisposable
 {
     /// <summary>The limit on concurrent client queries. Requests forwarded between instances are not counted.</summary>
-    private const int AtOnceMax = 100;
+    private const int ConcurrentQueriesMax = 100;
 
     private const int LimitDefault = 100;
 
@@ -27,7 +27,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
     private readonly Topology _topology;
     private readonly WebApplication _web;
     private readonly RequestDelegate _router;
-    private int _asked;
+    private int _activeQueries;
 
     private StoreEndpoint(StreamStores stores, Topology topology, string host, IPEndPoint local)
     {
@@ -86,29 +86,29 @@ internal sealed class StoreEndpoint : IAsyncDisposable
         : IPAddress.TryParse(host, out var address) ? address
         : (await Dns.GetHostAddressesAsync(host).ConfigureAwait(false))[0];
 
-    private static Task SendAsync(HttpContext context, Response answer)
+    private static Task SendAsync(HttpContext context, Response result)
     {
         var response = context.Response;
-        (response.StatusCode, response.ContentType, response.ContentLength) = ((int)answer.Status, answer.Type, answer.Body.Length);
+        (response.StatusCode, response.ContentType, response.ContentLength) = ((int)result.Status, result.Type, result.Body.Length);
         response.Headers.XContentTypeOptions = "nosniff";
-        return response.Body.WriteAsync(answer.Body, context.RequestAborted).AsTask();
+        return response.Body.WriteAsync(result.Body, context.RequestAborted).AsTask();
     }
 
-    private static RequestDelegate Sending(Func<HttpContext, Task<Response>> answer) =>
-        async context => await SendAsync(context, await answer(context).ConfigureAwait(false)).ConfigureAwait(false);
+    private static RequestDelegate Sending(Func<HttpContext, Task<Response>> result) =>
+        async context => await SendAsync(context, await result(context).ConfigureAwait(false)).ConfigureAwait(false);
 
     private static string? Query(HttpRequest request, string name) => request.Query[name];
 
     private void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/stores", context => SendAsync(context, Json(to => JsonSerializer.Serialize(to, _topology.Tables.Keys))));
-        routes.MapGet("/stores/{name}", Sending(context => TellInTurnAsync(context.Parameter("name"), context.Request)));
+        routes.MapGet("/stores/{name}", Sending(context => QueryWithinLimitAsync(context.Parameter("name"), context.Request)));
         routes.MapGet(
             $"/{StoreWire.Path}/{{name}}/{{partition}}",
             Sending(context => ReadAsync(context.Parameter("name"), context.Parameter("partition"), context.Request)));
         routes.Map("/{**rest}", context => SendAsync(context, HttpMethods.IsGet(context.Request.Method)
-            ? Say(HttpStatusCode.NotFound, "The routes are /stores, /stores/NAME?key=KEY and /stores/NAME?from=KEY&to=KEY&limit=100.")
-            : Say(HttpStatusCode.MethodNotAllowed, "Tables are read-only: use GET. Only the events of their topics change them.")));
+            ? PlainText(HttpStatusCode.NotFound, "The routes are /stores, /stores/NAME?key=KEY and /stores/NAME?from=KEY&to=KEY&limit=100.")
+            : PlainText(HttpStatusCode.MethodNotAllowed, "Tables are read-only: use GET. Only the events of their topics change them.")));
     }
 
     private async Task ServeAsync(HttpContext context)
@@ -118,13 +118,13 @@ internal sealed class StoreEndpoint : IAsyncDisposable
             var isOwnName = Address.Equals(context.Request.Headers.Host.ToString(), StringComparison.OrdinalIgnoreCase);
             if (HttpServer.IsCrossSite(context.Request, IsLoopback && !isOwnName))
             {
-                await SendAsync(context, Say(HttpStatusCode.Forbidden, HttpServer.CrossSiteMessage)).ConfigureAwait(false);
+                await SendAsync(context, PlainText(HttpStatusCode.Forbidden, HttpServer.CrossSiteMessage)).ConfigureAwait(false);
             }
             else if (!IsAuthenticated(context.Request))
             {
                 context.Response.Headers.WWWAuthenticate = HttpServer.BasicChallenge;
                 await Task.Delay(HttpServer.ChallengeDelay, TimeProvider.System, context.RequestAborted).ConfigureAwait(false);
-                await SendAsync(context, Say(HttpStatusCode.Unauthorized, "Wrong or missing user or password.")).ConfigureAwait(false);
+                await SendAsync(context, PlainText(HttpStatusCode.Unauthorized, "Wrong or missing user or password.")).ConfigureAwait(false);
             }
             else
             {
@@ -135,63 +135,63 @@ internal sealed class StoreEndpoint : IAsyncDisposable
         {
             // The partition has no owner now, or a record cannot be read or written as JSON.
             var status = failed is BrokerTimeoutException ? HttpStatusCode.ServiceUnavailable : HttpStatusCode.InternalServerError;
-            await SendAsync(context, Say(status, failed.Message)).ConfigureAwait(false);
+            await SendAsync(context, PlainText(status, failed.Message)).ConfigureAwait(false);
         }
     }
 
     private bool IsAuthenticated(HttpRequest request)
     {
-        var (user, password) = BasicLogin.Read(request.Headers.Authorization);
+        var (user, password) = BasicAuth.Read(request.Headers.Authorization);
         return _stores.Credential is not { } expected
             || (user == expected.UserName & CryptographicOperations.FixedTimeEquals(Hash(password), Hash(expected.Password)));
 
         static byte[] Hash(string text) => SHA256.HashData(Encoding.UTF8.GetBytes(text));
     }
 
-    private async Task<Response> TellInTurnAsync(string name, HttpRequest request)
+    private async Task<Response> QueryWithinLimitAsync(string name, HttpRequest request)
     {
         try
         {
-            if (Interlocked.Increment(ref _asked) > AtOnceMax)
+            if (Interlocked.Increment(ref _activeQueries) > ConcurrentQueriesMax)
             {
-                return Say(HttpStatusCode.TooManyRequests, $"{AtOnceMax} queries are in progress, the limit: try again.");
+                return PlainText(HttpStatusCode.TooManyRequests, $"{ConcurrentQueriesMax} queries are in progress, the limit: try again.");
             }
 
-            return await TellAsync(name, request).ConfigureAwait(false);
+            return await QueryAsync(name, request).ConfigureAwait(false);
         }
         finally
         {
-            Interlocked.Decrement(ref _asked);
+            Interlocked.Decrement(ref _activeQueries);
         }
     }
 
-    private async Task<Response> TellAsync(string name, HttpRequest request)
+    private async Task<Response> QueryAsync(string name, HttpRequest request)
     {
         if (!_topology.Tables.TryGetValue(name, out var table))
         {
-            return Say(HttpStatusCode.NotFound, $"Topology {_topology.Name} has no table '{name}'. Its tables are: {string.Join(", ", _topology.Tables.Keys)}.");
+            return PlainText(HttpStatusCode.NotFound, $"Topology {_topology.Name} has no table '{name}'. Its tables are: {string.Join(", ", _topology.Tables.Keys)}.");
         }
 
         var (key, from, to, limitText) = (Query(request, "key"), Query(request, "from"), Query(request, "to"), Query(request, "limit"));
         var limit = LimitDefault;
         if (limitText is not null && (!int.TryParse(limitText, CultureInfo.InvariantCulture, out limit) || limit is < 1 or > StreamStores.PageMax))
         {
-            return Say(HttpStatusCode.BadRequest, $"limit={limitText}: 1 to {StreamStores.PageMax} keys can be fetched at once. Continue from the last one.");
+            return PlainText(HttpStatusCode.BadRequest, $"limit={limitText}: 1 to {StreamStores.PageMax} keys can be fetched at once. Continue from the last one.");
         }
 
         if (new[] { key, from, to }.FirstOrDefault(text => text is not null && table.KeyOf(text) is null) is { } wrong)
         {
-            return Say(HttpStatusCode.BadRequest, $"'{wrong}' is not a key of table '{name}'.");
+            return PlainText(HttpStatusCode.BadRequest, $"'{wrong}' is not a key of table '{name}'.");
         }
 
         if (request.Query.Keys.FirstOrDefault(name => name is not ("key" or "from" or "to" or "limit")) is { } unknown)
         {
-            return Say(HttpStatusCode.BadRequest, $"'{unknown}' is not a parameter: use key, from, to or limit.");
+            return PlainText(HttpStatusCode.BadRequest, $"'{unknown}' is not a parameter: use key, from, to or limit.");
         }
 
         if (from is not null && to is not null && !StreamStores.IsInOrder(table.KeyOf(from)!, table.KeyOf(to)!))
         {
-            return Say(HttpStatusCode.BadRequest, StreamStores.OrderRule(from, to));
+            return PlainText(HttpStatusCode.BadRequest, StreamStores.OrderRule(from, to));
         }
 
         if (key is not null)
@@ -199,7 +199,7 @@ internal sealed class StoreEndpoint : IAsyncDisposable
             var bytes = table.KeyOf(key)!;
             return await _stores.GetAsync(table.Store, bytes, request.HttpContext.RequestAborted).ConfigureAwait(false) is { } value
                 ? Json(to => table.Write(to, null, value))
-                : Say(HttpStatusCode.NotFound, $"Table '{name}' does not have '{key}'.");
+                : PlainText(HttpStatusCode.NotFound, $"Table '{name}' does not have '{key}'.");
         }
 
         var found = new List<KeyValuePair<byte[], byte[]>>();
@@ -224,11 +224,11 @@ internal sealed class StoreEndpoint : IAsyncDisposable
 
     private async Task<Response> ReadAsync(string name, string partition, HttpRequest request) =>
         StoreWire.Read(name, partition, Query(request, "from"), Query(request, "end"), Query(request, "limit")) is not { } query
-            ? Say(HttpStatusCode.BadRequest, "This route is for members of the topology. Use /stores/NAME?key=KEY.")
-            : await _stores.ReadHereAsync(query).ConfigureAwait(false) is { } found ? (HttpStatusCode.OK, "application/octet-stream", StoreWire.Write(found))
-            : Say(StoreWire.Elsewhere, $"Partition {partition} of '{name}' is not here.");
+            ? PlainText(HttpStatusCode.BadRequest, "This route is for members of the topology. Use /stores/NAME?key=KEY.")
+            : await _stores.ReadLocalAsync(query).ConfigureAwait(false) is { } found ? (HttpStatusCode.OK, "application/octet-stream", StoreWire.Write(found))
+            : PlainText(StoreWire.NotOwner, $"Partition {partition} of '{name}' is not here.");
 
-    private static Response Say(HttpStatusCode status, string text) =>
+    private static Response PlainText(HttpStatusCode status, string text) =>
         (status, "text/plain; charset=utf-8", Encoding.UTF8.GetBytes(text + "\n"));
 
     private static Response Json(Action<Utf8JsonWriter> write)

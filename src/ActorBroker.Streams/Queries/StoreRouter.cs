@@ -6,20 +6,20 @@ namespace ActorBroker.Streams.Queries;
 /// <param name="address">This instance's advertised address.</param>
 /// <param name="endpoint">Disposed with the router.</param>
 /// <param name="members">Disposed with the router.</param>
-internal sealed class StoreRouter(StreamStores stores, Topology topology, string address, StoreEndpoint endpoint, MemberDirectory members, TimeSpan patience, TimeProvider clock) : IAsyncDisposable
+internal sealed class StoreRouter(StreamStores stores, Topology topology, string address, StoreEndpoint endpoint, MemberDirectory members, TimeSpan timeout, TimeProvider clock) : IAsyncDisposable
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-    private readonly HttpClient _http = new() { Timeout = patience / 4 };    // an unresponsive owner may have lost the partition in the meantime
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(100);
+    private readonly HttpClient _http = new() { Timeout = timeout / 4 };    // an unresponsive owner may have lost the partition in the meantime
 
     public string Address { get; } = address;
 
     /// <exception cref="BrokerTimeoutException">No instance served the query in time.</exception>
-    public async Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>> AskAsync(StoreQuery query, CancellationToken ct)
+    public async Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>> QueryAsync(StoreQuery query, CancellationToken ct)
     {
         var problem = "no member reports owning it";
-        for (var began = clock.GetTimestamp(); ; await Task.Delay(Pause, clock, ct).ConfigureAwait(false))
+        for (var began = clock.GetTimestamp(); ; await Task.Delay(RetryBackoff, clock, ct).ConfigureAwait(false))
         {
-            if (await stores.ReadHereAsync(query).WaitAsync(ct).ConfigureAwait(false) is { } here)
+            if (await stores.ReadLocalAsync(query).WaitAsync(ct).ConfigureAwait(false) is { } here)
             {
                 return here;
             }
@@ -29,14 +29,14 @@ internal sealed class StoreRouter(StreamStores stores, Topology topology, string
                 try
                 {
                     using var request = new HttpRequestMessage(HttpMethod.Get, StoreWire.UriOf(owner, query));
-                    if (stores.Credential is { } own) request.Headers.Add("Authorization", BasicLogin.Write(own.UserName, own.Password));
-                    using var answer = await _http.SendAsync(request, ct).ConfigureAwait(false);
-                    if (answer.IsSuccessStatusCode)
+                    if (stores.Credential is { } own) request.Headers.Add("Authorization", BasicAuth.Write(own.UserName, own.Password));
+                    using var response = await _http.SendAsync(request, ct).ConfigureAwait(false);
+                    if (response.IsSuccessStatusCode)
                     {
-                        return StoreWire.Read(await answer.Content.ReadAsByteArrayAsync(ct).ConfigureAwait(false));
+                        return StoreWire.Read(await response.Content.ReadAsByteArrayAsync(ct).ConfigureAwait(false));
                     }
 
-                    problem = answer.StatusCode == StoreWire.Elsewhere ? $"{owner} does not own it, or is still restoring it" : $"{owner} returned {answer.StatusCode}";
+                    problem = response.StatusCode == StoreWire.NotOwner ? $"{owner} does not own it, or is still restoring it" : $"{owner} returned {response.StatusCode}";
                 }
                 catch (Exception failed) when (failed is HttpRequestException || (failed is OperationCanceledException && !ct.IsCancellationRequested))
                 {
@@ -44,7 +44,7 @@ internal sealed class StoreRouter(StreamStores stores, Topology topology, string
                 }
             }
 
-            if (clock.GetElapsedTime(began) > patience)
+            if (clock.GetElapsedTime(began) > timeout)
             {
                 throw new BrokerTimeoutException($"Partition {query.Partition} of store '{query.Store}' of topology {topology.Name}: {problem}.");
             }

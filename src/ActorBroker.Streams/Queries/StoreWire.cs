@@ -10,7 +10,7 @@ internal static class StoreWire
     public const string Path = "partitions";
 
     /// <summary>The status for a partition that this member does not own.</summary>
-    public const HttpStatusCode Elsewhere = HttpStatusCode.MisdirectedRequest;
+    public const HttpStatusCode NotOwner = HttpStatusCode.MisdirectedRequest;
 
     public static Uri UriOf(string address, StoreQuery query) => new(string.Create(
         CultureInfo.InvariantCulture,

@@ -32,7 +32,7 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
         TopicPartition[] partitions = [.. topics.SelectMany(topic => topic.Partitions, (topic, partition) => new TopicPartition(topic.Name, partition.Number))];
         var ends = await client.Admin.OffsetsAsync(partitions, OffsetSpec.ConfirmedLatest with { IsolationLevel = IsolationLevel.ReadCommitted }, ct: ct).ConfigureAwait(false);
         var present = partitions.Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset });
-        await foreach (var record in PresentRecords.ReadAsync(client, present, ct).ConfigureAwait(false))
+        await foreach (var record in BoundedReader.ReadAsync(client, present, ct).ConfigureAwait(false))
         {
             await ApplyAsync(record).ConfigureAwait(false);
         }
@@ -65,7 +65,7 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
     /// <summary>Puts a record into its table.</summary>
     /// <returns>The dead letter for an invalid record; otherwise null.</returns>
     /// <exception cref="StreamException">The record is invalid, and the topology has no dead-letter topic.</exception>
-    public static Outgoing? Load(Topology topology, StoreNode node, StateStore store, in Arrived record, DateTimeOffset now)
+    public static OutputRecord? Load(Topology topology, StoreNode node, StateStore store, in InputRecord record, DateTimeOffset now)
     {
         if (node.Load(store, record.Key, record.Value))
         {
@@ -77,16 +77,16 @@ internal sealed class GlobalFeed(BrokerClient client, Topology topology, TimePro
         var cause = new RecordFormatException(
             record.Key is null ? "the record has no key, and a table needs one" : "its value is not of the table's type");
         return topology.DeadLetterTopic is { } topic
-            ? new Outgoing(topic, record.Key, record.Value, record.TimestampMs, DeadLetter.HeadersFor(record.Headers, $"{what}: {cause.Message}", $"{record.From}@{record.Offset}", now))
+            ? new OutputRecord(topic, record.Key, record.Value, record.TimestampMs, DeadLetter.HeadersFor(record.Headers, $"{what}: {cause.Message}", $"{record.From}@{record.Offset}", now))
             : throw new StreamException(what, record.From, record.Offset, cause);
     }
 
     private Task ApplyAsync(ConsumeResult<byte[], byte[]> record)
     {
         var (node, store) = _stores[record.Topic];
-        var arrived = new Arrived(record.TopicPartition, record.Offset, record.TimestampMs, record.Key, record.Value, record.Headers);
-        return Load(topology, node, store, arrived, clock.GetUtcNow()) is { } letter
-            ? (_deadLetters ??= client.CreateProducer<byte[], byte[]>()).SendAsync(new(letter.Topic, letter.Key, letter.Value) { Headers = letter.Headers }, _end.Token)
+        var arrived = new InputRecord(record.TopicPartition, record.Offset, record.TimestampMs, record.Key, record.Value, record.Headers);
+        return Load(topology, node, store, arrived, clock.GetUtcNow()) is { } deadLetter
+            ? (_deadLetters ??= client.CreateProducer<byte[], byte[]>()).SendAsync(new(deadLetter.Topic, deadLetter.Key, deadLetter.Value) { Headers = deadLetter.Headers }, _end.Token)
             : Task.CompletedTask;
     }
 }

@@ -7,7 +7,7 @@ namespace ActorBroker.Streams.Running;
 /// <remarks>Owner: the <see cref="StreamWorker"/>.</remarks>
 internal sealed class OversizeSearch
 {
-    private (StreamTask Task, Arrived Record)? _last;
+    private (StreamTask Task, InputRecord Record)? _last;
 
     /// <summary>The number of records processed since the last commit.</summary>
     private int _processed;
@@ -18,7 +18,7 @@ internal sealed class OversizeSearch
     /// <summary>Whether a suspect record was processed, which must be committed immediately.</summary>
     public bool HasSuspect => _suspects > 0 && _processed > 0;
 
-    public void Processed(StreamTask task, in Arrived record)
+    public void Processed(StreamTask task, in InputRecord record)
     {
         _processed++;
         if (_suspects > 0)
@@ -38,7 +38,7 @@ internal sealed class OversizeSearch
 
     /// <summary>Handles a failed commit.</summary>
     /// <returns>Whether the cause was an oversized record, so that the worker should rewind and retry.</returns>
-    public bool Take(BrokerException failure)
+    public bool TryHandle(BrokerException failure)
     {
         if (FindTooLarge(failure) is not { } tooLarge || _processed == 0)
         {
@@ -47,7 +47,7 @@ internal sealed class OversizeSearch
 
         if (_last is var (task, record) && _processed == 1)
         {
-            task.Refuse(record, tooLarge);
+            task.Reject(record, tooLarge);
             _suspects = 0;
         }
         else

@@ -36,9 +36,9 @@ internal sealed class RecordFeed : IAsyncDisposable
             return null;
         }
 
-        var isThere = _waiting is not null && await _waiting.ConfigureAwait(false);
+        var hasRecord = _waiting is not null && await _waiting.ConfigureAwait(false);
         _waiting = null;
-        return isThere ? _records.Current : throw new ClientClosedException("The consumer has ended.");
+        return hasRecord ? _records.Current : throw new ClientClosedException("The consumer has ended.");
     }
 
     public async ValueTask DisposeAsync()

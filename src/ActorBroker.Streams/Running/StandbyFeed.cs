@@ -15,7 +15,7 @@ internal sealed class StandbyFeed(BrokerClient client, TimeProvider clock, ILogg
     /// <summary>The maximum number of records per write to the stores.</summary>
     private const int BatchMax = 10_000;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromSeconds(1);
     private ImmutableDictionary<TopicPartition, (StoreNode Node, IStateTable Table)> _followed = ImmutableDictionary<TopicPartition, (StoreNode, IStateTable)>.Empty;
     private CancellationTokenSource _end = new();
     private Task _following = Task.CompletedTask;
@@ -61,10 +61,10 @@ internal sealed class StandbyFeed(BrokerClient client, TimeProvider clock, ILogg
             {
                 // The set of followed stores has changed, or the feed was disposed.
             }
-            catch (Exception passing) when (passing is BrokerException or ClientClosedException)
+            catch (Exception error) when (error is BrokerException or ClientClosedException)
             {
-                log.Debug("Standby replication resumes in {0} s: {1}", Pause.TotalSeconds, passing.Message);
-                await Task.Delay(Pause, clock, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                log.Debug("Standby replication resumes in {0} s: {1}", RetryBackoff.TotalSeconds, error.Message);
+                await Task.Delay(RetryBackoff, clock, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -75,7 +75,7 @@ internal sealed class StandbyFeed(BrokerClient client, TimeProvider clock, ILogg
         await using var consumer = client.CreateConsumer(new ConsumerOptions<byte[], byte[]> { IsolationLevel = IsolationLevel.ReadCommitted });
         consumer.Assign(stores.Select(each => new TopicPartitionStart(each.Key, each.Value.Store.Next is { } next ? Start.At(next) : Start.Earliest)));
         await using var feed = new RecordFeed(consumer);
-        var positions = new Dictionary<TopicPartition, Offset>();
+        var offsets = new Dictionary<TopicPartition, Offset>();
         while (true)
         {
             end.ThrowIfCancellationRequested();
@@ -83,15 +83,15 @@ internal sealed class StandbyFeed(BrokerClient client, TimeProvider clock, ILogg
             {
                 var (node, store) = stores[record.TopicPartition];
                 node.Load(store, record.Key, record.Value);
-                positions[record.TopicPartition] = record.Offset + 1;
+                offsets[record.TopicPartition] = record.Offset + 1;
             }
 
-            foreach (var (partition, next) in positions)
+            foreach (var (partition, next) in offsets)
             {
                 stores[partition].Store.Commit(next);
             }
 
-            positions.Clear();
+            offsets.Clear();
             await feed.Waiting.WaitAsync(end).ConfigureAwait(false);
         }
     }

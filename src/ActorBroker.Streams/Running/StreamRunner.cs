@@ -7,7 +7,7 @@ namespace ActorBroker.Streams.Running;
 /// <summary>Runs a topology, and restarts it from the last commit after a transient failure.</summary>
 internal static class StreamRunner
 {
-    private static readonly BackoffSettings Pauses = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
+    private static readonly BackoffSettings Backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(10));
 
     public static async Task RunAsync(Topology topology, ActorSystem system, StreamOptions options, CancellationToken ct)
     {
@@ -15,10 +15,10 @@ internal static class StreamRunner
         var log = Logging.GetLogger(system, $"streams-{topology.Name}");
         try
         {
-            var topics = await TopicPlan.CarryOutAsync(topology, client.Admin, ct).ConfigureAwait(false);
+            var topics = await TopicPlan.ApplyAsync(topology, client.Admin, ct).ConfigureAwait(false);
             if (topology.Stores.Exists(store => !store.IsSource))
             {
-                await StoreForms.CheckAsync(topology, client, topics, log, ct).ConfigureAwait(false);
+                await StoreFormats.CheckAsync(topology, client, topics, log, ct).ConfigureAwait(false);
             }
 
             await using var stores = options.Stores is null
@@ -36,7 +36,7 @@ internal static class StreamRunner
 
     private static async Task WorkAsync(Func<StreamWorker> newWorker, string name, TimeProvider clock, ILoggingAdapter log, CancellationToken ct)
     {
-        for (var pause = Pauses.Min; ; pause = Pauses.After(pause))
+        for (var pause = Backoff.Min; ; pause = Backoff.After(pause))
         {
             var began = clock.GetTimestamp();
             try
@@ -45,14 +45,14 @@ internal static class StreamRunner
                 await worker.RunAsync().ConfigureAwait(false);
                 return;
             }
-            catch (BrokerException passing) when (passing.IsRetriable || passing is ProducerFencedException)
+            catch (BrokerException error) when (error.IsRetriable || error is ProducerFencedException)
             {
-                log.Warning("{0} restarts from its last commit: {1}", name, passing.Message);
+                log.Warning("{0} restarts from its last commit: {1}", name, error.Message);
             }
 
-            if (clock.GetElapsedTime(began) > Pauses.Max)
+            if (clock.GetElapsedTime(began) > Backoff.Max)
             {
-                pause = Pauses.Min;    // it has run long enough to reset the backoff
+                pause = Backoff.Min;    // it has run long enough to reset the backoff
             }
 
             await Task.Delay(pause, clock, ct).ConfigureAwait(false);

@@ -29,7 +29,7 @@ internal sealed class StreamWorker : IAsyncDisposable
     private const int BurstMax = 10_000;
 
     /// <summary>The timeout of the final commit at shutdown.</summary>
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Topology _topology;
     private readonly ActorSystem _system;
@@ -37,16 +37,16 @@ internal sealed class StreamWorker : IAsyncDisposable
     private readonly StreamOptions _options;
     private readonly ILoggingAdapter _log;
     private readonly Consumer<byte[], byte[]> _consumer;
-    private readonly StreamOutlet _outlet;
-    private readonly FlowPace _pace;
-    private readonly HangWatch _watch;
-    private readonly ReadRecordsSweep _sweep;
+    private readonly StreamProducer _producer;
+    private readonly FlowLimiter _flowLimiter;
+    private readonly OperatorWatchdog _watchdog;
+    private readonly RepartitionPurger _purger;
     private readonly OversizeSearch _oversize = new();
     private readonly MemberReporter _reporter;
     private readonly StateFolder? _folder;
     private readonly GlobalFeed _globals;
     private readonly TaskTable _tasks;
-    private readonly FormerOwners? _formerOwners;
+    private readonly ZombieFencer? _fencer;
     private readonly StandbyFeed? _standby;
 
     /// <summary>The tables shared between active tasks and the standby feed. Empty unless this instance is a standby.</summary>
@@ -79,11 +79,11 @@ internal sealed class StreamWorker : IAsyncDisposable
         _globals = new GlobalFeed(client, topology, options.Clock);
         _tasks = new TaskTable(topology, TableOf, _globals.Store, KeysOf, options.Clock);
         _standby = options.IsStandby ? new StandbyFeed(client, options.Clock, log) : null;
-        _formerOwners = topology.IsExactlyOnce ? new FormerOwners(topology, client, member, options.Clock, log) : null;
-        _outlet = new StreamOutlet(topology, member, client, options);
-        _pace = new FlowPace(options.TransactionTimeout);
-        _watch = new HangWatch(log, options, stopping);
-        _sweep = new ReadRecordsSweep(topology, client, options, log);
+        _fencer = topology.IsExactlyOnce ? new ZombieFencer(topology, client, member, options.Clock, log) : null;
+        _producer = new StreamProducer(topology, member, client, options);
+        _flowLimiter = new FlowLimiter(options.TransactionTimeout);
+        _watchdog = new OperatorWatchdog(log, options, stopping);
+        _purger = new RepartitionPurger(topology, client, options, log);
         _reporter = new MemberReporter(topology, member, client, options, log);
         _consumer = client.CreateConsumer(new ConsumerOptions<byte[], byte[]>
         {
@@ -98,22 +98,22 @@ internal sealed class StreamWorker : IAsyncDisposable
         _isAtEnd = partition => _consumer.Lag(partition) == 0;
     }
 
-    private bool IsCommitDue => _outlet.IsFull || _hasManyChanges || _oversize.HasSuspect || NowMs - _committedAt >= _options.CommitInterval.TotalMilliseconds;
+    private bool IsCommitDue => _producer.IsFull || _hasManyChanges || _oversize.HasSuspect || NowMs - _committedAt >= _options.CommitInterval.TotalMilliseconds;
 
     private long NowMs => (long)_options.Clock.GetElapsedTime(0).TotalMilliseconds;
 
     /// <summary>Runs until the worker is stopped or fails, or an operator times out.</summary>
-    public Task RunAsync() => Task.WhenAny(_watch.GivenUp, _loop = LoopAsync(_stopping)).Unwrap();
+    public Task RunAsync() => Task.WhenAny(_watchdog.TimedOut, _loop = LoopAsync(_stopping)).Unwrap();
 
     private async Task LoopAsync(CancellationToken ct)
     {
-        await _outlet.BeginAsync(ct).ConfigureAwait(false);
+        await _producer.BeginAsync(ct).ConfigureAwait(false);
         await _globals.BeginAsync(CallAsync, ct).ConfigureAwait(false);
         _consumer.Subscribe(_topology.Sources.Select(source => source.Topic));
         _feed = new RecordFeed(_consumer);
-        Follow();
-        _ = SenderWatch.IsNeededBy(_topology) ? WatchSendersAsync() : Task.CompletedTask;
-        _options.Stores?.Answer(AnswerAsync);
+        StartStandby();
+        _ = SenderLagMonitor.IsNeededBy(_topology) ? WatchSendersAsync() : Task.CompletedTask;
+        _options.Stores?.SetReader(QueryAsync);
         try
         {
             while (!ct.IsCancellationRequested)
@@ -123,7 +123,7 @@ internal sealed class StreamWorker : IAsyncDisposable
                     await call().ConfigureAwait(false);
                 }
 
-                await _outlet.BeginAsync(ct).ConfigureAwait(false);
+                await _producer.BeginAsync(ct).ConfigureAwait(false);
                 var isBusy = await ReadAsync().ConfigureAwait(false);
                 isBusy |= Process();
                 if (IsCommitDue)
@@ -131,7 +131,7 @@ internal sealed class StreamWorker : IAsyncDisposable
                     await CommitAsync(CancellationToken.None).ConfigureAwait(false);
                 }
 
-                _reporter.Tell(Describe);
+                _reporter.PublishIfDue(Describe);
                 if (!isBusy)
                 {
                     await WaitAsync(ct).ConfigureAwait(false);
@@ -149,19 +149,19 @@ internal sealed class StreamWorker : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _options.Stores?.Answer(null);
+        _options.Stores?.SetReader(null);
         _over.TrySetResult();
         await _ended.CancelAsync().ConfigureAwait(false);
-        _watch.Dispose();
+        _watchdog.Dispose();
         _tasks.Clear();
-        await _outlet.AbortAsync().ConfigureAwait(false);
+        await _producer.AbortAsync().ConfigureAwait(false);
         await EndFeedAsync().ConfigureAwait(false);
 
         await _consumer.DisposeAsync().ConfigureAwait(false);
         await _globals.DisposeAsync().ConfigureAwait(false);
         await _reporter.DisposeAsync().ConfigureAwait(false);
-        await _outlet.DisposeAsync().ConfigureAwait(false);
-        await _tasks.Left.ConfigureAwait(false);
+        await _producer.DisposeAsync().ConfigureAwait(false);
+        await _tasks.RemovedTasksStopped.ConfigureAwait(false);
         if (_standby is not null)
         {
             await _standby.DisposeAsync().ConfigureAwait(false);
@@ -182,9 +182,9 @@ internal sealed class StreamWorker : IAsyncDisposable
     {
         try
         {
-            await new SenderWatch(_topology, _client, _options, _log).RunAsync(report => _ = CallAsync(() =>
+            await new SenderLagMonitor(_topology, _client, _options, _log).RunAsync(report => _ = CallAsync(() =>
             {
-                _tasks.Know(report, _consumer);
+                _tasks.UpdateSenders(report, _consumer);
                 return Task.CompletedTask;
             }), _ended.Token).ConfigureAwait(false);
         }
@@ -216,7 +216,7 @@ internal sealed class StreamWorker : IAsyncDisposable
             if (_tasks.Find(record.TopicPartition) is { } inbox)
             {
                 _reporter.Edges.Read(record.TopicPartition.Topic);
-                inbox.Records.Enqueue(new Arrived(record.TopicPartition, record.Offset, record.TimestampMs, record.Key, record.Value, record.Headers));
+                inbox.Records.Enqueue(new InputRecord(record.TopicPartition, record.Offset, record.TimestampMs, record.Key, record.Value, record.Headers));
                 if (inbox.Records.Count >= WaitingMax && !inbox.IsPaused)
                 {
                     inbox.IsPaused = true;
@@ -246,15 +246,15 @@ internal sealed class StreamWorker : IAsyncDisposable
             for (; count < RoundMax && !(count > 0 && IsCommitDue) && run.Next(_isAtEnd, now) is { } inbox; count++)
             {
                 var (record, flowing) = (inbox.Records.Dequeue(), run.Task.FlowCount);
-                using (_watch.Begin(run.Task))
+                using (_watchdog.Begin(run.Task))
                 {
                     run.Task.Process(record);
                 }
 
                 _oversize.Processed(run.Task, record);
                 inbox.Next = record.Offset + 1;
-                _pace.Waiting += run.Task.FlowCount - flowing;
-                _hasManyChanges |= run.Task.ChangeCount >= ChangesMax || run.Task.HasFlowBatch || _pace.IsEnough;
+                _flowLimiter.Waiting += run.Task.FlowCount - flowing;
+                _hasManyChanges |= run.Task.ChangeCount >= ChangesMax || run.Task.HasFlowBatch || _flowLimiter.IsFull;
                 Send(run.Task);
                 if (inbox.IsPaused && inbox.Records.Count <= WaitingMax / 2)
                 {
@@ -266,11 +266,11 @@ internal sealed class StreamWorker : IAsyncDisposable
             if (count > 0)
             {
                 isBusy = true;
-                run.Clock.Heard(run.Task, NowMs);
+                run.Clock.MarkActive(run.Task, NowMs);
             }
             else if (run.Task.HasClocks && run.IsIdle && Array.TrueForAll(run.Inboxes, inbox => _isAtEnd(inbox.Partition)))
             {
-                using (_watch.Begin(run.Task))
+                using (_watchdog.Begin(run.Task))
                 {
                     run.Clock.Idle(run.Task, NowMs);
                 }
@@ -288,8 +288,8 @@ internal sealed class StreamWorker : IAsyncDisposable
         var count = Math.Min(task.Output.Count, BurstMax);
         for (var i = 0; i < count; i++)
         {
-            _reporter.Edges.Wrote(task.Part, task.Output[i].Topic);
-            _outlet.Send(task.Output[i]);
+            _reporter.Edges.Wrote(task.Subtopology, task.Output[i].Topic);
+            _producer.Send(task.Output[i]);
         }
 
         _reporter.Count(read: 0, written: count);
@@ -297,17 +297,17 @@ internal sealed class StreamWorker : IAsyncDisposable
     }
 
     /// <summary>Sends all of a task's output and store changes, in bursts: closing a window may emit a million results.</summary>
-    private async Task SendAllAsync(TaskRun run, CancellationToken ct)
+    private async Task SendAllAsync(ActiveTask run, CancellationToken ct)
     {
         if (run.Task.HasFlowEvents)
         {
-            using var turn = _watch.Begin(run.Task);
+            using var turn = _watchdog.Begin(run.Task);
             _isInFlow = true;
             await run.Task.PassFlowsAsync(_system.Materializer()).ConfigureAwait(false);
             _isInFlow = false;
         }
 
-        for (; run.Task.Output.Count > 0; await _outlet.FlushAsync(ct).ConfigureAwait(false))
+        for (; run.Task.Output.Count > 0; await _producer.FlushAsync(ct).ConfigureAwait(false))
         {
             Send(run.Task);
         }
@@ -317,13 +317,13 @@ internal sealed class StreamWorker : IAsyncDisposable
         {
             if (!run.Changed.TryGetValue(store, out var changes))
             {
-                run.Changed.Add(store, changes = _outlet.BeginChanges());
+                run.Changed.Add(store, changes = _producer.BeginChanges());
             }
 
-            _outlet.Send(change, changes);
+            _producer.Send(change, changes);
             if (++count % BurstMax == 0)
             {
-                await _outlet.FlushAsync(ct).ConfigureAwait(false);
+                await _producer.FlushAsync(ct).ConfigureAwait(false);
             }
         }
     }
@@ -331,7 +331,7 @@ internal sealed class StreamWorker : IAsyncDisposable
     private async Task CommitAsync(CancellationToken ct)
     {
         (_committedAt, _hasManyChanges) = (NowMs, false);
-        var positions = new Dictionary<TopicPartition, Offset>();
+        var offsets = new Dictionary<TopicPartition, Offset>();
         foreach (var run in _tasks.Runs.Where(run => run.IsReady))
         {
             await SendAllAsync(run, ct).ConfigureAwait(false);
@@ -345,42 +345,42 @@ internal sealed class StreamWorker : IAsyncDisposable
 
                 if (inbox.Next is { } next)
                 {
-                    positions.Add(inbox.Partition, next);
+                    offsets.Add(inbox.Partition, next);
                 }
             }
         }
 
-        if (_pace.Waiting > 0)
+        if (_flowLimiter.Waiting > 0)
         {
-            _pace.Passed(NowMs - _committedAt);
+            _flowLimiter.Passed(NowMs - _committedAt);
             _committedAt = NowMs;    // otherwise, after a slow flow, the next commit would be due after one event
         }
 
-        if (positions.Count == 0 && !_outlet.HasSent)
+        if (offsets.Count == 0 && !_producer.HasSent)
         {
             return;
         }
 
         try
         {
-            await _outlet.CommitAsync(_consumer, positions, ct).ConfigureAwait(false);
+            await _producer.CommitAsync(_consumer, offsets, ct).ConfigureAwait(false);
         }
-        catch (BrokerException tooLarge) when (_oversize.Take(tooLarge))
+        catch (BrokerException tooLarge) when (_oversize.TryHandle(tooLarge))
         {
             _log.Warning("{0} is locating the record that caused an oversized result: {1}", _topology.Name, tooLarge.Message);
             await RewindAsync().ConfigureAwait(false);
             return;
         }
-        catch (BrokerException passing) when (passing.IsRetriable
-            || passing.Error is SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.RebalanceInProgress or SessionError.StaleMemberEpoch)
+        catch (BrokerException error) when (error.IsRetriable
+            || error.Error is SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.RebalanceInProgress or SessionError.StaleMemberEpoch)
         {
-            _log.Info("{0} rewinds to its last commit: {1}", _topology.Name, passing.Message);
+            _log.Info("{0} rewinds to its last commit: {1}", _topology.Name, error.Message);
             await RewindAsync().ConfigureAwait(false);
             return;
         }
 
         _oversize.Committed();
-        _sweep.Committed(positions);
+        _purger.Committed(offsets);
         foreach (var run in _tasks.Runs.Where(run => run.IsReady))
         {
             run.Commit();
@@ -391,7 +391,7 @@ internal sealed class StreamWorker : IAsyncDisposable
     private async Task RewindAsync()
     {
         _oversize.Rewound();
-        await _outlet.AbortAsync().ConfigureAwait(false);
+        await _producer.AbortAsync().ConfigureAwait(false);
         await EndFeedAsync().ConfigureAwait(false);    // also discards the record that the feed has prefetched
         foreach (var run in _tasks.Runs.Where(run => run.IsReady))
         {
@@ -401,7 +401,7 @@ internal sealed class StreamWorker : IAsyncDisposable
         await _consumer.RewindAsync().WaitAsync(_stopping).ConfigureAwait(false);
         foreach (var run in _tasks.Runs.Where(run => run.IsReady))
         {
-            run.Clock.Heard(run.Task, NowMs);
+            run.Clock.MarkActive(run.Task, NowMs);
             foreach (var inbox in run.Inboxes)
             {
                 inbox.IsPaused = false;
@@ -428,8 +428,8 @@ internal sealed class StreamWorker : IAsyncDisposable
 
     private async Task StopAsync()
     {
-        using var patience = new CancellationTokenSource(StopPatience, _options.Clock);
-        await CommitAsync(patience.Token).ConfigureAwait(false);
+        using var timeout = new CancellationTokenSource(StopTimeout, _options.Clock);
+        await CommitAsync(timeout.Token).ConfigureAwait(false);
     }
 
     // ---- Rebalance callbacks, which the consumer calls on other threads
@@ -443,27 +443,27 @@ internal sealed class StreamWorker : IAsyncDisposable
             var added = _tasks.Add(partitions);
             added.ForEach(RequireStores);
             var released = _standby?.ReleaseAsync(added.SelectMany(TablesOf)) ?? Task.CompletedTask;
-            added.ForEach(run => run.Loading = LoadAsync(run, Task.WhenAll(_tasks.Left, released)));
-            _ = _formerOwners?.EndAsync(partitions, _ended.Token);
+            added.ForEach(run => run.Loading = RestoreAsync(run, Task.WhenAll(_tasks.RemovedTasksStopped, released)));
+            _ = _fencer?.FenceAsync(partitions, _ended.Token);
             return Task.CompletedTask;
         });
         return Task.CompletedTask;
     }
 
     /// <exception cref="InvalidOperationException">The partition was added after the internal topics were created, so it has no changelog partition.</exception>
-    private void RequireStores(TaskRun run)
+    private void RequireStores(ActiveTask run)
     {
         if (run.Task.Stores.Keys.FirstOrDefault(store => !store.IsSource && run.Task.Partition >= _topics[store.Topic].Partitions.Length) is { } store)
         {
             throw new InvalidOperationException(
                 $"Topology {_topology.Name}: {string.Join(", ", run.Partitions)} was added to a source topic, but the internal topic '{store.Topic}' has {_topics[store.Topic].Partitions.Length} partitions. "
-                + TopicPlan.BeginAnew);
+                + TopicPlan.RepartitionRemedy);
         }
     }
 
     private async Task OnRevokedAsync(PartitionsRevoked revoked)
     {
-        _reporter.HasNews();
+        _reporter.MarkChanged();
         if (revoked.AreLost)
         {
             Leave(revoked.Partitions);
@@ -473,18 +473,18 @@ internal sealed class StreamWorker : IAsyncDisposable
         {
             await CommitAsync(CancellationToken.None).ConfigureAwait(false);
             Leave(revoked.Partitions);
-            await _reporter.TellNowAsync(Describe).ConfigureAwait(false);
+            await _reporter.PublishNowAsync(Describe).ConfigureAwait(false);
         }
     }
 
     private void Leave(IEnumerable<TopicPartition> partitions)
     {
         var left = _tasks.Remove(partitions, _consumer.Pause);
-        _standby?.Follow(left.SelectMany(TablesOf).Where(_tables.ContainsKey).Select(store => KeyValuePair.Create(store, _tables[store])), _tasks.Left);
+        _standby?.Follow(left.SelectMany(TablesOf).Where(_tables.ContainsKey).Select(store => KeyValuePair.Create(store, _tables[store])), _tasks.RemovedTasksStopped);
     }
 
     /// <summary>On a standby, starts following all changelogs. Source tables are restored from their topics on assignment instead.</summary>
-    private void Follow()
+    private void StartStandby()
     {
         foreach (var node in _standby is null ? [] : _topology.Stores.Where(store => !store.IsSource))
         {
@@ -504,27 +504,27 @@ internal sealed class StreamWorker : IAsyncDisposable
         _folder?.Table($"{node.Name}-{partition}@{_topics[node.Topic].Id:N}") ?? new MemoryTable(node.IsOrdered || _options.Stores is not null);
 
     /// <summary>Takes the partition count from a store's topic, which has as many partitions as its subtopology.</summary>
-    private KeyCheck KeysOf(Part part) => new(
-        _topology, part, _topology.Stores.Find(store => store.Part.Root == part) is { } store ? _topics[store.Topic].Partitions.Length : 1, problem => _log.Warning("{0}", problem));
+    private KeyCheck KeysOf(Subtopology subtopology) => new(
+        _topology, subtopology, _topology.Stores.Find(store => store.Subtopology.Root == subtopology) is { } store ? _topics[store.Topic].Partitions.Length : 1, problem => _log.Warning("{0}", problem));
 
-    private static IEnumerable<TopicPartition> TablesOf(TaskRun run) => run.Task.Stores.Keys.Select(store => new TopicPartition(store.Topic, run.Task.Partition));
+    private static IEnumerable<TopicPartition> TablesOf(ActiveTask run) => run.Task.Stores.Keys.Select(store => new TopicPartition(store.Topic, run.Task.Partition));
 
     /// <param name="before">Completes when the stores are free: a task that was just revoked may still be writing to them.</param>
-    private async Task LoadAsync(TaskRun run, Task before)
+    private async Task RestoreAsync(ActiveTask run, Task before)
     {
         try
         {
             await before.ConfigureAwait(false);
             var began = NowMs;
-            var count = await StateLoader.FillAsync(_client, _consumer, run.Task, run.Partitions, run.Ended).ConfigureAwait(false);
+            var count = await StateRestorer.RestoreAsync(_client, _consumer, run.Task, run.Partitions, run.Ended).ConfigureAwait(false);
             _ = CallAsync(() =>
             {
                 if (!run.Ended.IsCancellationRequested)
                 {
                     run.Task.Begin();
-                    run.Clock.Heard(run.Task, NowMs);
+                    run.Clock.MarkActive(run.Task, NowMs);
                     run.IsReady = true;
-                    _reporter.HasNews();
+                    _reporter.MarkChanged();
                     _consumer.Resume(run.Partitions);
                     _log.Info("{0} processes {1}, after {2} ms; restored {3} records of state", _topology.Name, string.Join(", ", run.Partitions), NowMs - began, count);
                 }
@@ -548,20 +548,20 @@ internal sealed class StreamWorker : IAsyncDisposable
 
     /// <summary>Executes an interactive query on the worker's loop.</summary>
     /// <returns>Null if this instance does not have the partition ready.</returns>
-    private async Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>?> AnswerAsync(StoreQuery query)
+    private async Task<IReadOnlyList<KeyValuePair<byte[], byte[]>>?> QueryAsync(StoreQuery query)
     {
-        var answer = new TaskCompletionSource<IReadOnlyList<KeyValuePair<byte[], byte[]>>?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var answering = CallAsync(() =>
+        var result = new TaskCompletionSource<IReadOnlyList<KeyValuePair<byte[], byte[]>>?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var querying = CallAsync(() =>
         {
             var store = _tasks.Runs
                 .Where(run => run.IsReady && run.Task.Partition == query.Partition)
                 .SelectMany(run => run.Task.Stores)
                 .FirstOrDefault(store => store.Key.Name == query.Store).Value;
-            answer.SetResult(store?.Committed(query.From, query.End).Take(query.Limit).ToArray());
+            result.SetResult(store?.Committed(query.From, query.End).Take(query.Limit).ToArray());
             return Task.CompletedTask;
         });
-        await Task.WhenAny(answering, _over.Task).ConfigureAwait(false);
-        return answer.Task.IsCompleted ? await answer.Task.ConfigureAwait(false) : null;
+        await Task.WhenAny(querying, _over.Task).ConfigureAwait(false);
+        return result.Task.IsCompleted ? await result.Task.ConfigureAwait(false) : null;
     }
 
     private (IReadOnlyDictionary<string, int[]> Stores, IReadOnlyList<PartitionReport> Partitions) Describe() => _tasks.Describe(_consumer);

@@ -12,46 +12,46 @@ namespace ActorBroker.Streams.Running;
 /// <param name="tables">Returns the committed state of a store partition.</param>
 /// <param name="globals">Returns a global table, which all tasks share.</param>
 /// <param name="keys">Creates the partitioning check for a task of a subtopology.</param>
-internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<Part, KeyCheck> keys, TimeProvider clock)
+internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<Subtopology, KeyCheck> keys, TimeProvider clock)
 {
-    private readonly Dictionary<string, Part> _parts = topology.Sources.ToDictionary(source => source.Topic, source => source.Part.Root);
-    private readonly bool _waitsForSenders = SenderWatch.IsNeededBy(topology);
+    private readonly Dictionary<string, Subtopology> _subtopologies = topology.Sources.ToDictionary(source => source.Topic, source => source.Subtopology.Root);
+    private readonly bool _waitsForSenders = SenderLagMonitor.IsNeededBy(topology);
     private readonly HashSet<TopicPartition> _assigned = [];
-    private readonly Dictionary<TopicPartition, (TaskRun Run, Inbox Inbox)> _reading = [];
-    private readonly List<TaskRun> _runs = [];
+    private readonly Dictionary<TopicPartition, (ActiveTask Run, Inbox Inbox)> _reading = [];
+    private readonly List<ActiveTask> _runs = [];
 
-    public IReadOnlyList<TaskRun> Runs => _runs;
+    public IReadOnlyList<ActiveTask> Runs => _runs;
 
     /// <summary>Completes when the restoration of every removed task has stopped.</summary>
-    public Task Left { get; private set; } = Task.CompletedTask;
+    public Task RemovedTasksStopped { get; private set; } = Task.CompletedTask;
 
     /// <summary>The partition's inbox, or null if no task reads it.</summary>
     public Inbox? Find(TopicPartition partition) => _reading.TryGetValue(partition, out var found) ? found.Inbox : null;
 
     /// <returns>The new tasks, whose stores must be restored.</returns>
-    public List<TaskRun> Add(IEnumerable<TopicPartition> partitions)
+    public List<ActiveTask> Add(IEnumerable<TopicPartition> partitions)
     {
-        var made = new List<TaskRun>();
+        var made = new List<ActiveTask>();
         foreach (var partition in partitions)
         {
             _assigned.Add(partition);
-            var together = Together(partition);
+            var together = CoPartitioned(partition);
             if (!together.All(_assigned.Contains) || _reading.ContainsKey(partition))
             {
                 continue;    // the task's other partitions are not assigned yet
             }
 
             var number = partition.Partition;
-            var task = new StreamTask(topology, _parts[partition.Topic], number, node => tables(node, number), globals, () => clock.GetUtcNow().ToUnixTimeMilliseconds())
+            var task = new StreamTask(topology, _subtopologies[partition.Topic], number, node => tables(node, number), globals, () => clock.GetUtcNow().ToUnixTimeMilliseconds())
             {
-                Keys = keys(_parts[partition.Topic]),
+                Keys = keys(_subtopologies[partition.Topic]),
             };
             if (_waitsForSenders)
             {
                 task.WaitForSenders();
             }
 
-            var run = new TaskRun(task, together);
+            var run = new ActiveTask(task, together);
             foreach (var inbox in run.Inboxes)
             {
                 _reading.Add(inbox.Partition, (run, inbox));
@@ -66,9 +66,9 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
 
     /// <param name="pause">Pauses partitions that stay assigned, but whose task has lost another of its partitions.</param>
     /// <returns>The tasks that have ended.</returns>
-    public List<TaskRun> Remove(IEnumerable<TopicPartition> partitions, Action<IEnumerable<TopicPartition>> pause)
+    public List<ActiveTask> Remove(IEnumerable<TopicPartition> partitions, Action<IEnumerable<TopicPartition>> pause)
     {
-        var ended = new List<TaskRun>();
+        var ended = new List<ActiveTask>();
         foreach (var partition in partitions)
         {
             _assigned.Remove(partition);
@@ -77,7 +77,7 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
                 _runs.Remove(found.Run);
                 ended.Add(found.Run);
                 found.Run.Dispose();
-                Left = Task.WhenAll(Left, found.Run.Loading);
+                RemovedTasksStopped = Task.WhenAll(RemovedTasksStopped, found.Run.Loading);
                 foreach (var other in found.Run.Partitions)
                 {
                     _reading.Remove(other);
@@ -91,7 +91,7 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
     }
 
     /// <summary>Updates the tasks with the lag of their senders.</summary>
-    public void Know(SenderReport report, Consumer<byte[], byte[]> consumer)
+    public void UpdateSenders(SenderReport report, Consumer<byte[], byte[]> consumer)
     {
         foreach (var run in _runs.Where(run => run.IsReady))
         {
@@ -99,7 +99,7 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
             {
                 var inbox = Array.Find(run.Inboxes, inbox => inbox.Partition.Topic == topic)!;
                 var next = inbox.Records.TryPeek(out var waiting) ? waiting.Offset : consumer.Position(inbox.Partition) ?? Offset.Zero;
-                senders.Know(report.Senders[topic], report.Ends[inbox.Partition], next, run.Task.NewestMs);
+                senders.Update(report.Senders[topic], report.Ends[inbox.Partition], next, run.Task.NewestMs);
             }
         }
     }
@@ -121,9 +121,9 @@ internal sealed class TaskTable(Topology topology, Func<StoreNode, int, IStateTa
     public void Clear() => Remove([.. _assigned], static _ => { });
 
     /// <summary>The partitions that belong to the same task. If its topics must be co-partitioned, these are all partitions with the same number.</summary>
-    private TopicPartition[] Together(TopicPartition partition)
+    private TopicPartition[] CoPartitioned(TopicPartition partition)
     {
-        var part = _parts[partition.Topic];
-        return part.Needs is null ? [partition] : [.. _parts.Where(each => each.Value == part).Select(each => new TopicPartition(each.Key, partition.Partition))];
+        var subtopology = _subtopologies[partition.Topic];
+        return subtopology.CoPartitionedFor is null ? [partition] : [.. _subtopologies.Where(each => each.Value == subtopology).Select(each => new TopicPartition(each.Key, partition.Partition))];
     }
 }

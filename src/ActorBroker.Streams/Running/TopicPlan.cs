@@ -7,7 +7,7 @@ namespace ActorBroker.Streams.Running;
 internal sealed class TopicPlan
 {
     /// <summary>The remedy for a source topic whose partition count has changed.</summary>
-    public const string BeginAnew = "Give the topology another name, or delete its internal topics to start over.";
+    public const string RepartitionRemedy = "Give the topology another name, or delete its internal topics to start over.";
 
     private readonly Topology _topology;
     private readonly Dictionary<string, int> _partitions;
@@ -17,36 +17,36 @@ internal sealed class TopicPlan
 
     /// <summary>The internal topics. A partition count of −1 means the broker's default.</summary>
     /// <exception cref="InvalidOperationException">An operator needs co-partitioned topics, but their partition counts differ.</exception>
-    public IEnumerable<NewTopic> OwnTopics()
+    public IEnumerable<NewTopic> InternalTopics()
     {
-        foreach (var part in _topology.Sources.Select(source => source.Part.Root).Distinct())
+        foreach (var subtopology in _topology.Sources.Select(source => source.Subtopology.Root).Distinct())
         {
-            RequireSameCounts(part);
+            RequireSameCounts(subtopology);
         }
 
         // Repartition topics have unlimited retention, so that no downtime loses records. Consumed records are deleted explicitly.
-        var keyed = _topology.Sources.Where(source => source.WrittenBy is not null)
-            .Select(source => new NewTopic(source.Topic, CountOf(source.Part.Root), Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
+        var repartitions = _topology.Sources.Where(source => source.WrittenBy is not null)
+            .Select(source => new NewTopic(source.Topic, CountOf(source.Subtopology.Root), Configs: new Dictionary<string, string> { ["retention.ms"] = "-1" }));
         var changelogs = _topology.Stores.Where(store => !store.IsSource)
-            .Select(store => new NewTopic(store.Topic, CountOf(store.Part.Root), Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" }));
-        var forms = new NewTopic(_topology.FormsTopic, 1, Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
+            .Select(store => new NewTopic(store.Topic, CountOf(store.Subtopology.Root), Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" }));
+        var forms = new NewTopic(_topology.MetadataTopic, 1, Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact" });
         var members = new NewTopic(_topology.MembersTopic, 1, Configs: new Dictionary<string, string> { ["cleanup.policy"] = "compact,delete", ["retention.ms"] = "3600000" });
-        return keyed.Append(members).Concat(changelogs).Concat(_topology.OwnSinks.Select(topic => new NewTopic(topic))).Append(forms);
+        return repartitions.Append(members).Concat(changelogs).Concat(_topology.InternalSinks.Select(topic => new NewTopic(topic))).Append(forms);
     }
 
     /// <returns>The stores' topics.</returns>
-    public static async Task<IReadOnlyDictionary<string, TopicDescription>> CarryOutAsync(Topology topology, BrokerAdmin admin, CancellationToken ct)
+    public static async Task<IReadOnlyDictionary<string, TopicDescription>> ApplyAsync(Topology topology, BrokerAdmin admin, CancellationToken ct)
     {
         string[] read = [.. topology.Sources.Where(source => source.WrittenBy is null).Select(source => source.Topic)];
         var described = await DescribeAsync(topology, admin, read, ct).ConfigureAwait(false);
-        foreach (var topic in new TopicPlan(topology, described.ToDictionary(topic => topic.Name, topic => topic.Partitions.Length)).OwnTopics())
+        foreach (var topic in new TopicPlan(topology, described.ToDictionary(topic => topic.Name, topic => topic.Partitions.Length)).InternalTopics())
         {
             var count = (await admin.EnsureTopicAsync(topic, ct).ConfigureAwait(false)).Partitions.Length;
             if (topic.Partitions > 0 && count != topic.Partitions)
             {
                 throw new InvalidOperationException(
                     $"Topic '{topic.Name}' of topology {topology.Name} has {count} partitions, but needs {topic.Partitions}: the partition count of a source topic has changed. "
-                    + BeginAnew);
+                    + RepartitionRemedy);
             }
         }
 
@@ -66,10 +66,10 @@ internal sealed class TopicPlan
         }
     }
 
-    private void RequireSameCounts(Part part)
+    private void RequireSameCounts(Subtopology subtopology)
     {
-        var read = _topology.Sources.Where(source => source.Part.Root == part && source.WrittenBy is null).Select(source => (source.Topic, Count: _partitions[source.Topic])).ToArray();
-        if (part.Needs is { } what && read.DistinctBy(topic => topic.Count).Count() > 1)
+        var read = _topology.Sources.Where(source => source.Subtopology.Root == subtopology && source.WrittenBy is null).Select(source => (source.Topic, Count: _partitions[source.Topic])).ToArray();
+        if (subtopology.CoPartitionedFor is { } what && read.DistinctBy(topic => topic.Count).Count() > 1)
         {
             throw new InvalidOperationException(
                 $"Topology {_topology.Name}, {what}: the topics must be co-partitioned, but their partition counts differ "
@@ -78,17 +78,17 @@ internal sealed class TopicPlan
     }
 
     /// <summary>The partition count of a subtopology: that of its external source topics, or else that of its upstream subtopologies.</summary>
-    private int CountOf(Part part) => CountOf(part, []) ?? throw new InvalidOperationException($"Topology {_topology.Name} reads only its internal topics.");
+    private int CountOf(Subtopology subtopology) => CountOf(subtopology, []) ?? throw new InvalidOperationException($"Topology {_topology.Name} reads only its internal topics.");
 
-    /// <param name="asked">The subtopologies already visited, because they may form a cycle.</param>
-    private int? CountOf(Part part, HashSet<Part> asked)
+    /// <param name="visited">The subtopologies already visited, because they may form a cycle.</param>
+    private int? CountOf(Subtopology subtopology, HashSet<Subtopology> visited)
     {
-        if (!asked.Add(part))
+        if (!visited.Add(subtopology))
         {
             return null;
         }
 
-        var sources = _topology.Sources.Where(source => source.Part.Root == part).ToArray();
-        return sources.Where(source => source.WrittenBy is null).Max(source => (int?)_partitions[source.Topic]) ?? sources.Max(source => CountOf(source.WrittenBy!.Root, asked));
+        var sources = _topology.Sources.Where(source => source.Subtopology.Root == subtopology).ToArray();
+        return sources.Where(source => source.WrittenBy is null).Max(source => (int?)_partitions[source.Topic]) ?? sources.Max(source => CountOf(source.WrittenBy!.Root, visited));
     }
 }

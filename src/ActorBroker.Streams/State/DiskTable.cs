@@ -20,12 +20,12 @@ internal sealed class DiskTable : IStateTable
     public DiskTable(RocksDb db, string name, ColumnFamilyHandle family, KeyCache cache, TimeProvider clock)
     {
         (_db, _name, _family, _cache, _clock) = (db, Encoding.UTF8.GetBytes(name), family, cache, clock);
-        if (db.Get(_name) is { Length: 2 * sizeof(long) } known)
+        if (db.Get(_name) is { Length: 2 * sizeof(long) } checkpoint)
         {
-            var written = DateTimeOffset.FromUnixTimeMilliseconds(BinaryPrimitives.ReadInt64BigEndian(known.AsSpan(sizeof(long))));
+            var written = DateTimeOffset.FromUnixTimeMilliseconds(BinaryPrimitives.ReadInt64BigEndian(checkpoint.AsSpan(sizeof(long))));
             if (clock.GetUtcNow() - written < AgeMax)
             {
-                Next = new Offset(BinaryPrimitives.ReadInt64BigEndian(known));
+                Next = new Offset(BinaryPrimitives.ReadInt64BigEndian(checkpoint));
                 return;
             }
         }
@@ -79,10 +79,10 @@ internal sealed class DiskTable : IStateTable
         Next = next ?? Next;
         if (Next is { } offset)
         {
-            var known = new byte[2 * sizeof(long)];
-            BinaryPrimitives.WriteInt64BigEndian(known, offset.Value);
-            BinaryPrimitives.WriteInt64BigEndian(known.AsSpan(sizeof(long)), _clock.GetUtcNow().ToUnixTimeMilliseconds());
-            batch.Put(_name, known);
+            var checkpoint = new byte[2 * sizeof(long)];
+            BinaryPrimitives.WriteInt64BigEndian(checkpoint, offset.Value);
+            BinaryPrimitives.WriteInt64BigEndian(checkpoint.AsSpan(sizeof(long)), _clock.GetUtcNow().ToUnixTimeMilliseconds());
+            batch.Put(_name, checkpoint);
         }
 
         _db.Write(batch);

@@ -91,10 +91,10 @@ internal sealed class StateStore(string name, IStateTable table, bool isOrdered)
     private IEnumerable<KeyValuePair<byte[], byte[]>> Range(byte[] from, byte[]? end)
     {
         using var changed = ByteOrder.Within(_changed!, from, end).GetEnumerator();
-        var isThere = changed.MoveNext();
+        var hasChange = changed.MoveNext();
         foreach (var entry in table.Range(from, end))
         {
-            for (; isThere && ByteOrder.Instance.Compare(changed.Current, entry.Key) < 0; isThere = changed.MoveNext())
+            for (; hasChange && ByteOrder.Instance.Compare(changed.Current, entry.Key) < 0; hasChange = changed.MoveNext())
             {
                 if (_changes[changed.Current] is { } value)
                 {
@@ -108,7 +108,7 @@ internal sealed class StateStore(string name, IStateTable table, bool isOrdered)
             }
         }
 
-        for (; isThere; isThere = changed.MoveNext())
+        for (; hasChange; hasChange = changed.MoveNext())
         {
             if (_changes[changed.Current] is { } value)
             {

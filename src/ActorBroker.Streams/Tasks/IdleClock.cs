@@ -4,18 +4,18 @@ namespace ActorBroker.Streams.Tasks;
 internal sealed class IdleClock
 {
     private long _eventMs = long.MinValue;
-    private long _heardMs;
+    private long _activeAtMs;
 
     /// <summary>Call when the task starts, and after it has processed records.</summary>
     /// <param name="nowMs">The current time in milliseconds, from any fixed origin.</param>
-    public void Heard(StreamTask task, long nowMs) => (_eventMs, _heardMs) = (task.NewestMs, nowMs);
+    public void MarkActive(StreamTask task, long nowMs) => (_eventMs, _activeAtMs) = (task.NewestMs, nowMs);
 
     /// <summary>Call while the task has no input.</summary>
     public void Idle(StreamTask task, long nowMs)
     {
-        if (_eventMs != long.MinValue && nowMs - _heardMs >= task.IdleAfterMs)
+        if (_eventMs != long.MinValue && nowMs - _activeAtMs >= task.IdleAfterMs)
         {
-            task.Move(_eventMs + nowMs - _heardMs);
+            task.AdvanceTime(_eventMs + nowMs - _activeAtMs);
         }
     }
 }

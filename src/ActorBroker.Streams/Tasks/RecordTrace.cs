@@ -6,7 +6,7 @@ using ActorBroker.Log;
 namespace ActorBroker.Streams.Tasks;
 
 /// <summary>The spans of one record in a task: <c>process</c>, with a child for each operator that lasts until the next operator starts. The spans are current, so spans from application code become their children.</summary>
-/// <remarks>Owner: the <see cref="TaskScope"/>.</remarks>
+/// <remarks>Owner: the <see cref="TaskContext"/>.</remarks>
 internal sealed class RecordTrace : IDisposable
 {
     /// <summary>Limits the child spans, because an operator may emit any number of events for one record.</summary>
@@ -21,7 +21,7 @@ internal sealed class RecordTrace : IDisposable
     private RecordTrace(Activity process) => _process = process;
 
     /// <returns>Null if there is no listener, or the record has no sampled <see cref="TraceParent"/>.</returns>
-    public static RecordTrace? Begin(in Arrived record) => Source.HasListeners() ? BeginHeard(record) : null;
+    public static RecordTrace? Begin(in InputRecord record) => Source.HasListeners() ? BeginIfSampled(record) : null;
 
     public void Enter(string name)
     {
@@ -30,7 +30,7 @@ internal sealed class RecordTrace : IDisposable
     }
 
     /// <summary>The headers for an output record, with the current span as its trace parent.</summary>
-    public IReadOnlyList<RecordHeader> PassOn(IReadOnlyList<RecordHeader> headers) =>
+    public IReadOnlyList<RecordHeader> Propagate(IReadOnlyList<RecordHeader> headers) =>
         [.. headers.Where(header => header.Key != TraceParent.Name), new RecordHeader(TraceParent.Name, Encoding.ASCII.GetBytes((_step ?? _process).Id!))];
 
     /// <summary>Records only the exception's type, because its message may contain record data.</summary>
@@ -46,7 +46,7 @@ internal sealed class RecordTrace : IDisposable
         _process.Dispose();
     }
 
-    private static RecordTrace? BeginHeard(in Arrived record)
+    private static RecordTrace? BeginIfSampled(in InputRecord record)
     {
         if (!TraceParent.TryReadSampled(record.Headers.LastOrDefault(header => header.Key == TraceParent.Name).Value, out var parent))
         {

@@ -11,7 +11,7 @@ internal readonly record struct Sender(int Source, int Partition)
     private const int Bytes = sizeof(int) + sizeof(int) + sizeof(long);
 
     /// <summary>Adds a header with this sender and its stream time.</summary>
-    public IReadOnlyList<RecordHeader> Sign(IReadOnlyList<RecordHeader> headers, long timeMs)
+    public IReadOnlyList<RecordHeader> AddHeader(IReadOnlyList<RecordHeader> headers, long timeMs)
     {
         var value = new byte[Bytes];
         BinaryPrimitives.WriteInt32BigEndian(value, Source);
@@ -20,9 +20,9 @@ internal readonly record struct Sender(int Source, int Partition)
         return [.. headers, new RecordHeader(Header, value)];
     }
 
-    /// <summary>Removes and parses the header that <see cref="Sign"/> added.</summary>
+    /// <summary>Removes and parses the header that <see cref="AddHeader"/> added.</summary>
     /// <returns>Null if the record has no such header.</returns>
-    public static (Sender Sender, long TimeMs)? TakeOff(ref Arrived record)
+    public static (Sender Sender, long TimeMs)? RemoveHeader(ref InputRecord record)
     {
         if (record.Headers is not [.., { Key: Header, Value: { Length: Bytes } value }])
         {

@@ -7,20 +7,20 @@ namespace ActorBroker.Streams.Tasks;
 internal sealed class SenderTimes
 {
     private static readonly Offset Never = new(long.MaxValue);
-    private readonly Dictionary<Sender, long> _heard = [];
+    private readonly Dictionary<Sender, long> _senderTimes = [];
 
     /// <summary>The senders that lag or lagged, each with the topic offset before which its delayed events lie.</summary>
     private readonly Dictionary<Sender, Offset> _waitedFor = [];
     private Sender[] _all = [];
-    private VouchedTime _vouched = new();
+    private SafeSenderTime _safeTime = new();
     private bool _isKnown;
 
     /// <summary>The upper limit of the task's stream time, in Unix milliseconds.</summary>
     public long LimitMs { get; private set; } = long.MinValue;
 
-    public void Heard(Sender sender, long timeMs)
+    public void Observe(Sender sender, long timeMs)
     {
-        _heard[sender] = Math.Max(timeMs, _heard.GetValueOrDefault(sender, long.MinValue));
+        _senderTimes[sender] = Math.Max(timeMs, _senderTimes.GetValueOrDefault(sender, long.MinValue));
         FindLimit();
     }
 
@@ -28,10 +28,10 @@ internal sealed class SenderTimes
     /// <param name="end">The partition's end offset, read after the senders' lag.</param>
     /// <param name="next">The offset that the task processes next.</param>
     /// <param name="newestMs">The timestamp of the task's newest event.</param>
-    public void Know(IReadOnlyCollection<(Sender Sender, bool IsBehind)> senders, Offset end, Offset next, long newestMs)
+    public void Update(IReadOnlyCollection<(Sender Sender, bool IsBehind)> senders, Offset end, Offset next, long newestMs)
     {
         _all = [.. senders.Select(each => each.Sender)];
-        _vouched.Look(end, next, newestMs);
+        _safeTime.Update(end, next, newestMs);
         foreach (var (sender, isBehind) in senders)
         {
             if (isBehind)
@@ -57,11 +57,11 @@ internal sealed class SenderTimes
     }
 
     /// <summary>Resets the state when the task starts, possibly after a long pause.</summary>
-    public void Forget()
+    public void Reset()
     {
-        _heard.Clear();
+        _senderTimes.Clear();
         _waitedFor.Clear();
-        (_isKnown, LimitMs, _vouched) = (false, long.MinValue, new());
+        (_isKnown, LimitMs, _safeTime) = (false, long.MinValue, new());
     }
 
     private void FindLimit()
@@ -74,8 +74,8 @@ internal sealed class SenderTimes
         LimitMs = long.MaxValue;
         foreach (var sender in _all)
         {
-            var heard = _heard.GetValueOrDefault(sender, long.MinValue);
-            LimitMs = Math.Min(LimitMs, _waitedFor.ContainsKey(sender) ? heard : Math.Max(heard, _vouched.TimeMs));
+            var senderTime = _senderTimes.GetValueOrDefault(sender, long.MinValue);
+            LimitMs = Math.Min(LimitMs, _waitedFor.ContainsKey(sender) ? senderTime : Math.Max(senderTime, _safeTime.TimeMs));
         }
     }
 }

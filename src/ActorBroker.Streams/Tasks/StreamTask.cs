@@ -13,25 +13,25 @@ internal sealed class StreamTask
     private const long AheadMaxMs = 24 * 60 * 60 * 1000;
 
     private readonly Func<long> _wallNow;
-    private readonly TaskScope _scope;
-    private readonly Dictionary<string, (Action<Arrived> Take, Sender Self, bool IsOwn)> _sources;
+    private readonly TaskContext _scope;
+    private readonly Dictionary<string, (Action<InputRecord> Take, Sender Self, bool IsOwn)> _sources;
     private readonly Dictionary<string, SenderTimes> _senders = [];
-    private (Arrived Record, Exception Cause)? _refused;
+    private (InputRecord Record, Exception Cause)? _rejected;
     private long _aheadFromMs = long.MinValue;
 
     /// <param name="tables">Returns the committed state of a store.</param>
     /// <param name="globals">Returns a global table, which all tasks share and none writes.</param>
     /// <param name="wallNow">The wall clock in Unix milliseconds, for dead-letter headers and to detect future timestamps.</param>
-    public StreamTask(Topology topology, Part part, int partition, Func<StoreNode, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<long> wallNow)
+    public StreamTask(Topology topology, Subtopology subtopology, int partition, Func<StoreNode, IStateTable> tables, Func<StoreNode, StateStore> globals, Func<long> wallNow)
     {
-        (Partition, _wallNow, _scope) = (partition, wallNow, new TaskScope(topology, partition, tables, globals, wallNow));
+        (Partition, _wallNow, _scope) = (partition, wallNow, new TaskContext(topology, partition, tables, globals, wallNow));
         IdleAfterMs = topology.IdleAfterMs;
-        Part = part;
-        _sources = topology.Sources.Where(source => source.Part.Root == part).ToDictionary(
+        Subtopology = subtopology;
+        _sources = topology.Sources.Where(source => source.Subtopology.Root == subtopology).ToDictionary(
             source => source.Topic, source => (source.Open(_scope), topology.SenderOf(new TopicPartition(source.Topic, partition)), source.WrittenBy is not null));
     }
 
-    public Part Part { get; }
+    public Subtopology Subtopology { get; }
 
     public int Partition { get; }
 
@@ -54,13 +54,13 @@ internal sealed class StreamTask
     public bool HasClocks => _scope.Clocks.Count > 0;
 
     /// <summary>The current operator and record, for diagnostics. Any thread may read it, but may see inconsistent values.</summary>
-    public (string Operator, TopicPartition Partition, Offset Offset) Whereabouts => (_scope.Operator, _scope.InHand.Partition, _scope.InHand.Offset);
+    public (string Operator, TopicPartition Partition, Offset Offset) Location => (_scope.Operator, _scope.CurrentRecord.Partition, _scope.CurrentRecord.Offset);
 
     /// <summary>A progress counter that increases while its operators return. Any thread may read it.</summary>
     public long StepCount => _scope.StepCount;
 
     /// <summary>The records to produce, in order. The caller removes those that it has sent.</summary>
-    public List<Outgoing> Output => _scope.Output;
+    public List<OutputRecord> Output => _scope.Output;
 
     /// <summary>Whether events are queued for <see cref="PassFlowsAsync"/>.</summary>
     public bool HasFlowEvents => FlowCount > 0;
@@ -102,7 +102,7 @@ internal sealed class StreamTask
         (_scope.TimeMs, _scope.NewestMs) = (long.MinValue, long.MinValue);
         foreach (var senders in _senders.Values)
         {
-            senders.Forget();
+            senders.Reset();
         }
 
         foreach (var load in _scope.Loaders)
@@ -114,18 +114,18 @@ internal sealed class StreamTask
     }
 
     /// <exception cref="StreamException">An operator failed, and the topology has no dead-letter topic. The record's effects are undone.</exception>
-    public void Process(Arrived record)
+    public void Process(InputRecord record)
     {
         _scope.Begin();
         _scope.Operator = record.From.Topic;
         var source = _sources[record.From.Topic];
         _scope.Self = source.Self;
-        if (source.IsOwn && Sender.TakeOff(ref record) is var (sender, time) && _senders.TryGetValue(record.From.Topic, out var senders))
+        if (source.IsOwn && Sender.RemoveHeader(ref record) is var (sender, time) && _senders.TryGetValue(record.From.Topic, out var senders))
         {
-            senders.Heard(sender, time);
+            senders.Observe(sender, time);
         }
 
-        if (_refused is var (refused, cause) && (refused.From, refused.Offset) == (record.From, record.Offset))
+        if (_rejected is var (rejected, cause) && (rejected.From, rejected.Offset) == (record.From, record.Offset))
         {
             Fail(record, cause);
             return;
@@ -147,7 +147,7 @@ internal sealed class StreamTask
 
         if (!isAhead)
         {
-            MoveOn(record.TimestampMs);
+            AdvanceTo(record.TimestampMs);
         }
 
         _scope.Operator = record.From.Topic;
@@ -155,18 +155,18 @@ internal sealed class StreamTask
     }
 
     /// <summary>Marks a record whose output cannot be produced, so that it fails with this cause when it is reprocessed.</summary>
-    public void Refuse(in Arrived record, Exception cause) => _refused = (record, cause);
+    public void Reject(in InputRecord record, Exception cause) => _rejected = (record, cause);
 
     /// <summary>Advances stream time without a record.</summary>
     /// <exception cref="StreamException">As for <see cref="Process"/>, when a window emits its result.</exception>
-    public void Move(long timeMs)
+    public void AdvanceTime(long timeMs)
     {
         _scope.Begin();
-        MoveOn(timeMs);
+        AdvanceTo(timeMs);
     }
 
     /// <summary>Runs the queued events through their flows, and adds the results to <see cref="Output"/>. Call before a commit.</summary>
-    /// <inheritdoc cref="FlowPassage.PassAsync" path="/exception"/>
+    /// <inheritdoc cref="FlowOperator.PassAsync" path="/exception"/>
     public async Task PassFlowsAsync(IMaterializer materializer)
     {
         var batches = _scope.Flowing.GroupBy(each => each.Flow).SelectMany(events => events.Chunk(events.Key.BatchMax)).ToArray();
@@ -177,7 +177,7 @@ internal sealed class StreamTask
         }
     }
 
-    private void Fail(in Arrived record, Exception cause) => _scope.Attempt(record, _ => throw cause);
+    private void Fail(in InputRecord record, Exception cause) => _scope.Attempt(record, _ => throw cause);
 
     /// <summary>Reads the clock only if the cached limit is exceeded, because that can cost as much as processing a record.</summary>
     private bool IsAhead(long timeMs)
@@ -190,7 +190,7 @@ internal sealed class StreamTask
         return timeMs > _aheadFromMs;
     }
 
-    private void MoveOn(long newestMs)
+    private void AdvanceTo(long newestMs)
     {
         var time = _scope.NewestMs = Math.Max(_scope.NewestMs, newestMs);
         foreach (var senders in _senders.Values)
@@ -200,12 +200,12 @@ internal sealed class StreamTask
 
         if (time > _scope.TimeMs)
         {
-            _scope.MoveTo(time);
+            _scope.AdvanceTo(time);
         }
     }
 
     /// <summary>The changelog records for the store changes since the last commit. Send them before <see cref="Commit"/>.</summary>
-    public IEnumerable<(StoreNode Of, Outgoing Change)> TakeChanges()
+    public IEnumerable<(StoreNode Of, OutputRecord Change)> TakeChanges()
     {
         foreach (var save in _scope.Savers)
         {
@@ -213,13 +213,13 @@ internal sealed class StreamTask
         }
 
         return _scope.Stores.Where(each => !each.Key.IsSource)
-            .SelectMany(each => each.Value.Changes, (each, change) => (each.Key, new Outgoing(each.Key.Topic, change.Key, change.Value, Math.Max(0, NewestMs), [], Partition)));
+            .SelectMany(each => each.Value.Changes, (each, change) => (each.Key, new OutputRecord(each.Key.Topic, change.Key, change.Value, Math.Max(0, NewestMs), [], Partition)));
     }
 
     /// <param name="next">Returns the offset at which a store's restoration would continue; null if it is unchanged.</param>
     public void Commit(Func<StoreNode, Offset?> next)
     {
-        _refused = null;
+        _rejected = null;
         foreach (var (node, store) in _scope.Stores)
         {
             store.Commit(next(node));

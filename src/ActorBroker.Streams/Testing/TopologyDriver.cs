@@ -16,10 +16,10 @@ public sealed class TopologyDriver
 
     private readonly Topology _topology;
     private readonly int _partitions;
-    private readonly Dictionary<TopicPartition, List<Arrived>> _logs = [];
+    private readonly Dictionary<TopicPartition, List<InputRecord>> _logs = [];
     private readonly Dictionary<TopicPartition, int> _read = [];
-    private readonly Dictionary<(Part Part, int Partition), Run> _runs = [];
-    private readonly Queue<Arrived> _due = [];
+    private readonly Dictionary<(Subtopology Part, int Partition), Run> _runs = [];
+    private readonly Queue<InputRecord> _due = [];
     private readonly Dictionary<string, (StoreNode Node, StateStore Store)> _globals;
 
     /// <param name="partitions">The partition count of every topic.</param>
@@ -44,10 +44,10 @@ public sealed class TopologyDriver
         var (keyBytes, valueBytes) = (_topology.SerdeOf<TKey>().Write(key), _topology.SerdeOf<TValue>().Write(value));
         if (_globals.TryGetValue(topic, out var global))
         {
-            var record = new Arrived(new TopicPartition(topic, 0), Offset.None, (timestamp ?? Now).ToUnixTimeMilliseconds(), keyBytes, valueBytes, []);
-            if (GlobalFeed.Load(_topology, global.Node, global.Store, record, Now) is { } letter)
+            var record = new InputRecord(new TopicPartition(topic, 0), Offset.None, (timestamp ?? Now).ToUnixTimeMilliseconds(), keyBytes, valueBytes, []);
+            if (GlobalFeed.Load(_topology, global.Node, global.Store, record, Now) is { } deadLetter)
             {
-                Write(letter);
+                Write(deadLetter);
             }
 
             return;
@@ -64,7 +64,7 @@ public sealed class TopologyDriver
             throw new ArgumentOutOfRangeException(nameof(partition), number, $"The driver's topics have {_partitions} partitions, from 0 on.");
         }
 
-        Write(new Outgoing(topic, keyBytes, valueBytes, (timestamp ?? Now).ToUnixTimeMilliseconds(), [], partition));
+        Write(new OutputRecord(topic, keyBytes, valueBytes, (timestamp ?? Now).ToUnixTimeMilliseconds(), [], partition));
         Work();
     }
 
@@ -74,9 +74,9 @@ public sealed class TopologyDriver
         ArgumentOutOfRangeException.ThrowIfLessThan(by, TimeSpan.Zero);
 
         // Subtopologies are in the order of construction, so each one has its upstream results before its own time advances.
-        foreach (var part in _runs.GroupBy(run => run.Key.Part, run => run.Value))
+        foreach (var subtopology in _runs.GroupBy(run => run.Key.Part, run => run.Value))
         {
-            foreach (var run in part)
+            foreach (var run in subtopology)
             {
                 run.Clock.Idle(run.Task, (Now + by).ToUnixTimeMilliseconds());
                 Commit(run.Task);
@@ -149,15 +149,15 @@ public sealed class TopologyDriver
 
     private void Start()
     {
-        foreach (var part in _topology.Sources.Select(source => source.Part.Root).Reverse().Distinct().Reverse())
+        foreach (var subtopology in _topology.Sources.Select(source => source.Subtopology.Root).Reverse().Distinct().Reverse())
         {
             for (var partition = 0; partition < _partitions; partition++)
             {
-                var run = new Run(new StreamTask(_topology, part, partition, node => new MemoryTable(node.IsOrdered), node => _globals[node.Topic].Store, () => Now.ToUnixTimeMilliseconds())
+                var run = new Run(new StreamTask(_topology, subtopology, partition, node => new MemoryTable(node.IsOrdered), node => _globals[node.Topic].Store, () => Now.ToUnixTimeMilliseconds())
                 {
-                    Keys = new KeyCheck(_topology, part, _partitions, warn: _ => { }),
+                    Keys = new KeyCheck(_topology, subtopology, _partitions, warn: _ => { }),
                 });
-                _runs.Add((part, partition), run);
+                _runs.Add((subtopology, partition), run);
                 run.Begin(Now);
             }
         }
@@ -167,14 +167,14 @@ public sealed class TopologyDriver
     {
         while (_due.TryDequeue(out var record))
         {
-            var run = _runs[(_topology.Sources.First(source => source.Topic == record.From.Topic).Part.Root, record.From.Partition)];
+            var run = _runs[(_topology.Sources.First(source => source.Topic == record.From.Topic).Subtopology.Root, record.From.Partition)];
             try
             {
                 run.Task.Process(record);
                 if (Written(run.Task).Select(SizeOf).DefaultIfEmpty().Max() is > RecordBytesMax and var bytes)
                 {
                     run.Task.Rollback();
-                    run.Task.Refuse(record, new InvalidOperationException($"a result or a state has {bytes} bytes, and a record can have {RecordBytesMax} (max.message.bytes)"));
+                    run.Task.Reject(record, new InvalidOperationException($"a result or a state has {bytes} bytes, and a record can have {RecordBytesMax} (max.message.bytes)"));
                     run.Task.Process(record);
                 }
             }
@@ -184,7 +184,7 @@ public sealed class TopologyDriver
                 throw;
             }
 
-            run.Clock.Heard(run.Task, Now.ToUnixTimeMilliseconds());
+            run.Clock.MarkActive(run.Task, Now.ToUnixTimeMilliseconds());
             Commit(run.Task);
         }
     }
@@ -200,11 +200,11 @@ public sealed class TopologyDriver
         task.Commit(_ => null);
     }
 
-    private static IEnumerable<Outgoing> Written(StreamTask task) => task.Output.Concat(task.TakeChanges().Select(change => change.Change));
+    private static IEnumerable<OutputRecord> Written(StreamTask task) => task.Output.Concat(task.TakeChanges().Select(change => change.Change));
 
-    private static int SizeOf(Outgoing record) => (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
+    private static int SizeOf(OutputRecord record) => (record.Key?.Length ?? 0) + (record.Value?.Length ?? 0);
 
-    private void Write(in Outgoing record)
+    private void Write(in OutputRecord record)
     {
         var to = new TopicPartition(record.Topic, record.Partition ?? _topology.Partitioner.Choose(record.Topic, record.Key, _partitions));
         if (!_logs.TryGetValue(to, out var log))
@@ -212,7 +212,7 @@ public sealed class TopologyDriver
             _logs.Add(to, log = []);
         }
 
-        var arrived = new Arrived(to, new Offset(log.Count), record.TimestampMs, record.Key, record.Value, record.Headers);
+        var arrived = new InputRecord(to, new Offset(log.Count), record.TimestampMs, record.Key, record.Value, record.Headers);
         log.Add(arrived);
         if (_topology.Sources.Exists(source => source.Topic == to.Topic))
         {
@@ -227,7 +227,7 @@ public sealed class TopologyDriver
         public void Begin(DateTimeOffset now)
         {
             Task.Begin();
-            Clock.Heard(Task, now.ToUnixTimeMilliseconds());
+            Clock.MarkActive(Task, now.ToUnixTimeMilliseconds());
         }
     }
 }

@@ -9,13 +9,13 @@ namespace ActorBroker.Streams;
 /// both repartition.</summary>
 public sealed class EventStream<TKey, TValue>
 {
-    private readonly List<Func<TaskScope, Step<TKey, TValue>>> _next = [];
+    private readonly List<Func<TaskContext, Step<TKey, TValue>>> _next = [];
 
-    internal EventStream(Topology topology, Part part, Serde<TKey> key, Lineage lineage) => (Topology, Part, Key, Lineage) = (topology, part, key, lineage);
+    internal EventStream(Topology topology, Subtopology subtopology, Serde<TKey> key, Lineage lineage) => (Topology, Subtopology, Key, Lineage) = (topology, subtopology, key, lineage);
 
     internal Topology Topology { get; }
 
-    internal Part Part { get; }
+    internal Subtopology Subtopology { get; }
 
     internal Serde<TKey> Key { get; }
 
@@ -57,9 +57,9 @@ public sealed class EventStream<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(other);
         RequireSame(other.Topology);
-        Part.Unite(other.Part);
-        var merged = new EventStream<TKey, TValue>(Topology, Part, Key, Lineage.With(other.Lineage));
-        Topology.Tell("merge", Part);
+        Subtopology.Unite(other.Subtopology);
+        var merged = new EventStream<TKey, TValue>(Topology, Subtopology, Key, Lineage.With(other.Lineage));
+        Topology.AddOperator("merge", Subtopology);
         _next.Add(merged.Open);
         other._next.Add(merged.Open);
         return merged;
@@ -71,13 +71,13 @@ public sealed class EventStream<TKey, TValue>
     {
         var topic = $"{Topology.Name}-{name ?? $"key-{Topology.Sources.Count}"}-repartition";
         var (serde, value) = (Topology.SerdeOf<T>(), Topology.SerdeOf<TValue>());
-        var what = Topology.Tell($"key by {topic}", Part);
+        var what = Topology.AddOperator($"key by {topic}", Subtopology);
         _next.Add(scope => (in Event<TKey, TValue> e) =>
         {
             scope.Operator = what;
             scope.Send(topic, serde.Write(key(e)), value.Write(e.Value), e.TimestampMs, e.Headers);
         });
-        return Behind<T, TValue>(topic, serde);
+        return Repartitioned<T, TValue>(topic, serde);
     }
 
     /// <summary>Passes the events through an Akka.Streams flow, and repartitions the output by key, as <see cref="KeyBy{T}"/> does.</summary>
@@ -89,24 +89,24 @@ public sealed class EventStream<TKey, TValue>
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(flow);
         ArgumentOutOfRangeException.ThrowIfLessThan(batchMax, 1);
-        var (topic, what) = ($"{Topology.Name}-{name}-repartition", Topology.Tell($"via {name}", Part));
+        var (topic, what) = ($"{Topology.Name}-{name}-repartition", Topology.AddOperator($"via {name}", Subtopology));
         var (value, outKey, outValue) = (Topology.SerdeOf<TValue>(), Topology.SerdeOf<TOutKey>(), Topology.SerdeOf<TOut>());
-        var passage = new FlowPassage(what, batchMax, async (records, materializer) =>
+        var flowOperator = new FlowOperator(what, batchMax, async (records, materializer) =>
         [
             .. await Source.From(records)
                 .Select(record => new Event<TKey, TValue>(Key.Read(record.Key), value.Read(record.Value), record.TimestampMs) { Headers = record.Headers })
                 .Via(flow)
-                .Select(e => new Outgoing(topic, outKey.Write(e.Key), outValue.Write(e.Value), e.TimestampMs, e.Headers))
-                .RunWith(Sink.Seq<Outgoing>(), materializer).ConfigureAwait(false),
+                .Select(e => new OutputRecord(topic, outKey.Write(e.Key), outValue.Write(e.Value), e.TimestampMs, e.Headers))
+                .RunWith(Sink.Seq<OutputRecord>(), materializer).ConfigureAwait(false),
         ]);
         _next.Add(scope => (in Event<TKey, TValue> e) =>
         {
             scope.Operator = what;
-            var (partition, offset) = scope.InHand;
-            var record = new Arrived(partition, offset, e.TimestampMs, Key.Write(e.Key), value.Write(e.Value), e.Headers);
-            scope.Flowing.Add(new FlowEvent(passage, record, scope.SentUntilMs));
+            var (partition, offset) = scope.CurrentRecord;
+            var record = new InputRecord(partition, offset, e.TimestampMs, Key.Write(e.Key), value.Write(e.Value), e.Headers);
+            scope.Flowing.Add(new FlowEvent(flowOperator, record, scope.SentUntilMs));
         });
-        return Behind<TOutKey, TOut>(topic, outKey);
+        return Repartitioned<TOutKey, TOut>(topic, outKey);
     }
 
     /// <summary>Inner join with the table's value for the event's key, at the event's time.</summary>
@@ -183,7 +183,7 @@ public sealed class EventStream<TKey, TValue>
     public Topology To(string topic)
     {
         var (key, value) = (Key, Topology.SerdeOf<TValue>());
-        var what = Topology.AddSink(topic, Part, key.SuffixBytes);
+        var what = Topology.AddSink(topic, Subtopology, key.SuffixBytes);
         _next.Add(scope => (in Event<TKey, TValue> e) =>
         {
             scope.Operator = what;
@@ -193,15 +193,15 @@ public sealed class EventStream<TKey, TValue>
     }
 
     /// <summary>The step that processes this stream's events in one task.</summary>
-    internal Step<TKey, TValue> Open(TaskScope scope) => scope.Once(this, () => Steps.ToAll([.. _next.Select(next => next(scope))]));
+    internal Step<TKey, TValue> Open(TaskContext scope) => scope.Once(this, () => Steps.ToAll([.. _next.Select(next => next(scope))]));
 
     /// <summary>Adds a windowed operator, and routes the events that are too late for it to a separate topic.</summary>
     /// <param name="open">Creates the step that receives each event with its serialized key, and returns whether it was accepted.</param>
-    internal void AddWithLate(string name, Func<TaskScope, TimedStep<TKey, TValue>> open)
+    internal void AddWithLate(string name, Func<TaskContext, TimedStep<TKey, TValue>> open)
     {
         var (late, value) = ($"{Topology.Name}-{name}-late", Topology.SerdeOf<TValue>());
-        Topology.OwnSinks.Add(late);
-        Topology.Outlets.Add((Part, late));
+        Topology.InternalSinks.Add(late);
+        Topology.Outlets.Add((Subtopology, late));
         _next.Add(scope =>
         {
             var take = open(scope);
@@ -211,16 +211,16 @@ public sealed class EventStream<TKey, TValue>
                 var key = KeyOf(e);
                 if (!take(key, e))
                 {
-                    scope.Write(late, key, value.Write(e.Value), e.TimestampMs, scope.Explained(e.Headers, "it arrived after its window and grace period"));
+                    scope.Write(late, key, value.Write(e.Value), e.TimestampMs, scope.WithReason(e.Headers, "it arrived after its window and grace period"));
                 }
             };
         });
     }
 
     /// <summary>Maps each event's value with access to a store and the serialized key.</summary>
-    internal EventStream<TKey, T> Remembering<T>(string name, string form, Func<StateStore, byte[], TValue, T> select)
+    internal EventStream<TKey, T> SelectWithState<T>(string name, string form, Func<StateStore, byte[], TValue, T> select)
     {
-        var (store, made) = (Topology.AddStore(name, Part, "remember", form), new EventStream<TKey, T>(Topology, Part, Key, Lineage));
+        var (store, made) = (Topology.AddStore(name, Subtopology, "remember", form), new EventStream<TKey, T>(Topology, Subtopology, Key, Lineage));
         _next.Add(scope =>
         {
             var (state, next) = (scope.Store(store), made.Open(scope));
@@ -230,10 +230,10 @@ public sealed class EventStream<TKey, TValue>
     }
 
     /// <summary>The stream of a new subtopology that reads a repartition topic written by this one.</summary>
-    private EventStream<TOutKey, TOut> Behind<TOutKey, TOut>(string topic, Serde<TOutKey> key)
+    private EventStream<TOutKey, TOut> Repartitioned<TOutKey, TOut>(string topic, Serde<TOutKey> key)
     {
-        var keyed = new EventStream<TOutKey, TOut>(Topology, new Part(), key, Lineage.Of(topic, Lineage.HeldMs));
-        Topology.AddSource(keyed, topic, Part);
+        var keyed = new EventStream<TOutKey, TOut>(Topology, new Subtopology(), key, Lineage.Of(topic, Lineage.HeldMs));
+        Topology.AddSource(keyed, topic, Subtopology);
         return keyed;
     }
 
@@ -248,38 +248,38 @@ public sealed class EventStream<TKey, TValue>
     }
 
     private EventStream<TKey, TOut> Join<TOther, TOut>(
-        string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue?, TOther?, TOut> join, bool tellsUnmatched, bool tellsOthersUnmatched)
+        string name, EventStream<TKey, TOther> other, JoinWindow window, Func<TValue?, TOther?, TOut> join, bool emitsUnmatched, bool emitsOthersUnmatched)
     {
         ArgumentNullException.ThrowIfNull(other);
         ArgumentNullException.ThrowIfNull(window);
         RequireSame(other.Topology);
-        Part.Unite(other.Part);
-        var (left, right) = (Topology.AddStore($"{name}-left", Part, "join", $"events as {Topology.SerdeOf<TValue>().Form}, by {Key.Form}", isOrdered: true),
-            Topology.AddStore($"{name}-right", Part, "join", $"events as {Topology.SerdeOf<TOther>().Form}, by {Key.Form}", isOrdered: true));
+        Subtopology.Unite(other.Subtopology);
+        var (left, right) = (Topology.AddStore($"{name}-left", Subtopology, "join", $"events as {Topology.SerdeOf<TValue>().Format}, by {Key.Format}", isOrdered: true),
+            Topology.AddStore($"{name}-right", Subtopology, "join", $"events as {Topology.SerdeOf<TOther>().Format}, by {Key.Format}", isOrdered: true));
         var both = Lineage.With(other.Lineage);
-        var joined = new EventStream<TKey, TOut>(Topology, Part, Key, tellsUnmatched ? both.Held(window.WithinMs + window.GraceMs) : both);
+        var joined = new EventStream<TKey, TOut>(Topology, Subtopology, Key, emitsUnmatched ? both.Held(window.WithinMs + window.GraceMs) : both);
         AddWithLate(name, scope =>
         {
             var (one, another) = Machines(scope);
-            return (byte[] key, in Event<TKey, TValue> e) => one.Take(key, e, another);
+            return (byte[] key, in Event<TKey, TValue> e) => one.Process(key, e, another);
         });
         other.AddWithLate(name, scope =>
         {
             var (one, another) = Machines(scope);
-            return (byte[] key, in Event<TKey, TOther> e) => another.Take(key, e, one);
+            return (byte[] key, in Event<TKey, TOther> e) => another.Process(key, e, one);
         });
         return joined;
 
-        Tuple<JoinMachine<TKey, TValue, TOther, TOut>, JoinMachine<TKey, TOther, TValue, TOut>> Machines(TaskScope scope) => scope.Once(left, () => Tuple.Create(
-            new JoinMachine<TKey, TValue, TOther, TOut>(new(scope, both.HeldMs), scope.Store(left), window, Key, Topology.SerdeOf<TValue>(), join, tellsUnmatched, joined.Open(scope)),
+        Tuple<JoinMachine<TKey, TValue, TOther, TOut>, JoinMachine<TKey, TOther, TValue, TOut>> Machines(TaskContext scope) => scope.Once(left, () => Tuple.Create(
+            new JoinMachine<TKey, TValue, TOther, TOut>(new(scope, both.HeldMs), scope.Store(left), window, Key, Topology.SerdeOf<TValue>(), join, emitsUnmatched, joined.Open(scope)),
             new JoinMachine<TKey, TOther, TValue, TOut>(
-                new(scope, both.HeldMs), scope.Store(right), window, Key, Topology.SerdeOf<TOther>(), (another, one) => join(one, another), tellsOthersUnmatched, joined.Open(scope))));
+                new(scope, both.HeldMs), scope.Store(right), window, Key, Topology.SerdeOf<TOther>(), (another, one) => join(one, another), emitsOthersUnmatched, joined.Open(scope))));
     }
 
     private EventTable<TKey, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TValue, TState> first, bool isCount = false)
     {
-        var store = Topology.AddStore(name, Part, "collect", $"one {Topology.SerdeOf<TState>().Form} for each {Key.Form}", origin: new(isCount, Lineage.Topics));
-        var table = new EventTable<TKey, TState>(new EventStream<TKey, TState>(Topology, Part, Key, Lineage), store);
+        var store = Topology.AddStore(name, Subtopology, "collect", $"one {Topology.SerdeOf<TState>().Format} for each {Key.Format}", origin: new(isCount, Lineage.Topics));
+        var table = new EventTable<TKey, TState>(new EventStream<TKey, TState>(Topology, Subtopology, Key, Lineage), store);
         _next.Add(scope =>
         {
             var (state, keep) = (scope.Store(store), table.Open(scope));
@@ -299,8 +299,8 @@ public sealed class EventStream<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(table);
         RequireSame(table.Topology);
-        var name = Topology.Tell($"look up {table.Store.Name}", Part);
-        var joined = new EventStream<TKey, TOut>(Topology, Part, Key, Lineage);
+        var name = Topology.AddOperator($"look up {table.Store.Name}", Subtopology);
+        var joined = new EventStream<TKey, TOut>(Topology, Subtopology, Key, Lineage);
         _next.Add(scope =>
         {
             var (all, next) = (scope.Global(table.Store), joined.Open(scope));
@@ -317,10 +317,10 @@ public sealed class EventStream<TKey, TValue>
     {
         ArgumentNullException.ThrowIfNull(table);
         RequireSame(table.Changes.Topology);
-        Part.Unite(table.Changes.Part);
-        var name = Topology.Tell($"{what} {table.Store.Name}", Part);
-        Part.NeedKeysTogether(name);
-        var joined = new EventStream<TKey, TOut>(Topology, Part, Key, Lineage);
+        Subtopology.Unite(table.Changes.Subtopology);
+        var name = Topology.AddOperator($"{what} {table.Store.Name}", Subtopology);
+        Subtopology.RequireCoPartitioning(name);
+        var joined = new EventStream<TKey, TOut>(Topology, Subtopology, Key, Lineage);
         _next.Add(scope =>
         {
             var (state, next) = (scope.Store(table.Store), joined.Open(scope));
@@ -335,8 +335,8 @@ public sealed class EventStream<TKey, TValue>
 
     private EventStream<TKey, TOut> Then<TOut>(string what, Action<Step<TKey, TOut>, Event<TKey, TValue>> take)
     {
-        var name = Topology.Tell(what, Part);
-        var made = new EventStream<TKey, TOut>(Topology, Part, Key, Lineage);
+        var name = Topology.AddOperator(what, Subtopology);
+        var made = new EventStream<TKey, TOut>(Topology, Subtopology, Key, Lineage);
         _next.Add(scope =>
         {
             var next = made.Open(scope);

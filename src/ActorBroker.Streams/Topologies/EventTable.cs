@@ -11,14 +11,14 @@ namespace ActorBroker.Streams;
 public sealed class EventTable<TKey, TValue> : IStoreTable
 {
     private static readonly bool HasNull = default(TValue) is null;
-    private readonly List<Func<TaskScope, Follow>> _followers = [];
+    private readonly List<Func<TaskContext, Observer>> _observers = [];
     private bool _isExpiring;
 
     internal EventTable(EventStream<TKey, TValue> changes, StoreNode store)
     {
         (Changes, Store, Value) = (changes, store, changes.Topology.SerdeOf<TValue>());
         changes.Topology.Tables.Add(store.Name, this);
-        changes.Topology.Partitioner.Note(store.Topic, changes.Key.SuffixBytes);
+        changes.Topology.Partitioner.Register(store.Topic, changes.Key.SuffixBytes);
     }
 
     /// <summary>Updates or deletes a key.</summary>
@@ -29,7 +29,7 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     /// <summary>Observes a change to the table.</summary>
     /// <param name="before">The previous value; null if the key is new.</param>
     /// <inheritdoc cref="Change" path="/param"/>
-    private delegate void Follow(byte[] key, byte[]? before, byte[]? value, in Event<TKey, TValue> e);
+    private delegate void Observer(byte[] key, byte[]? before, byte[]? value, in Event<TKey, TValue> e);
 
     internal EventStream<TKey, TValue> Changes { get; }
 
@@ -46,8 +46,8 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     public Topology To(string topic)
     {
         var topology = Changes.Topology;
-        var what = topology.AddSink(topic, Changes.Part, Changes.Key.SuffixBytes);
-        _followers.Add(scope => (byte[] key, byte[]? _, byte[]? value, in Event<TKey, TValue> e) =>
+        var what = topology.AddSink(topic, Changes.Subtopology, Changes.Key.SuffixBytes);
+        _observers.Add(scope => (byte[] key, byte[]? _, byte[]? value, in Event<TKey, TValue> e) =>
         {
             scope.Operator = what;
             scope.Write(topic, key, value, e.TimestampMs, e.Headers);
@@ -59,19 +59,19 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     /// <param name="name">The name of the result's store.</param>
     /// <param name="join">A null result omits the key.</param>
     public EventTable<TKey, TOut> Join<TOther, TOut>(string name, EventTable<TKey, TOther> other, Func<TValue, TOther, TOut> join) =>
-        Join<TOther, TOut>(name, other, (one, another) => join(one!, another!), static (isHere, isThere) => isHere && isThere);
+        Join<TOther, TOut>(name, other, (one, another) => join(one!, another!), static (hasLeft, hasRight) => hasLeft && hasRight);
 
     /// <summary>Left join of two tables, updated when either changes.</summary>
     /// <param name="name">The name of the result's store.</param>
     /// <param name="join">Receives <c>default</c> if the other table lacks the key. A null result omits the key.</param>
     public EventTable<TKey, TOut> LeftJoin<TOther, TOut>(string name, EventTable<TKey, TOther> other, Func<TValue, TOther?, TOut> join) =>
-        Join<TOther, TOut>(name, other, (one, another) => join(one!, another), static (isHere, _) => isHere);
+        Join<TOther, TOut>(name, other, (one, another) => join(one!, another), static (hasLeft, _) => hasLeft);
 
     /// <summary>Outer join of two tables, updated when either changes.</summary>
     /// <param name="name">The name of the result's store.</param>
     /// <param name="join">Receives <c>default</c> for a table that lacks the key. A null result omits the key.</param>
     public EventTable<TKey, TOut> OuterJoin<TOther, TOut>(string name, EventTable<TKey, TOther> other, Func<TValue?, TOther?, TOut> join) =>
-        Join(name, other, join, static (isHere, isThere) => isHere || isThere);
+        Join(name, other, join, static (hasLeft, hasRight) => hasLeft || hasRight);
 
     /// <summary>Foreign-key join of two tables, updated when either changes.</summary>
     /// <param name="name">Names the result's store and the join's internal topics.</param>
@@ -92,11 +92,11 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     public GroupedTable<TGroup, TValue> GroupBy<TGroup>(Func<TKey, TValue, TGroup?> group, string? name = null)
     {
         var topology = Changes.Topology;
-        var what = topology.Tell($"group {Store.Name}", Changes.Part);
-        var moves = new EventStream<TGroup, GroupChange>(topology, Changes.Part, topology.SerdeOf<TGroup>(), Changes.Lineage);
-        _followers.Add(scope =>
+        var what = topology.AddOperator($"group {Store.Name}", Changes.Subtopology);
+        var regrouped = new EventStream<TGroup, GroupChange>(topology, Changes.Subtopology, topology.SerdeOf<TGroup>(), Changes.Lineage);
+        _observers.Add(scope =>
         {
-            var next = moves.Open(scope);
+            var next = regrouped.Open(scope);
             return (byte[] row, byte[]? before, byte[]? value, in Event<TKey, TValue> e) =>
             {
                 scope.Operator = what;
@@ -104,18 +104,18 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
                 var stays = from is not null && to is not null && from.AsSpan().SequenceEqual(to);
                 if (from is not null && !stays)
                 {
-                    next(new(moves.Key.Read(from), new GroupChange(row, null), e.TimestampMs) { Headers = e.Headers });
+                    next(new(regrouped.Key.Read(from), new GroupChange(row, null), e.TimestampMs) { Headers = e.Headers });
                 }
 
                 if (to is not null)
                 {
-                    next(new(moves.Key.Read(to), new GroupChange(row, value), e.TimestampMs) { Headers = e.Headers });
+                    next(new(regrouped.Key.Read(to), new GroupChange(row, value), e.TimestampMs) { Headers = e.Headers });
                 }
             };
         });
-        return new GroupedTable<TGroup, TValue>(moves.KeyBy(move => move.Key, name), Value);
+        return new GroupedTable<TGroup, TValue>(regrouped.KeyBy(change => change.Key, name), Value);
 
-        byte[]? GroupOf(TKey key, byte[]? value) => value is null ? null : moves.Key.Write(group(key, Value.Read(value))!);
+        byte[]? GroupOf(TKey key, byte[]? value) => value is null ? null : regrouped.Key.Write(group(key, Value.Read(value))!);
     }
 
     /// <summary>Deletes keys that have not changed for at least this long, in event time.</summary>
@@ -134,8 +134,8 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         }
 
         _isExpiring = true;
-        var store = Changes.Topology.AddStore($"{Store.Name}-expiry", Changes.Part, "expire", "times", isOrdered: true);
-        _followers.Add(scope =>
+        var store = Changes.Topology.AddStore($"{Store.Name}-expiry", Changes.Subtopology, "expire", "times", isOrdered: true);
+        _observers.Add(scope =>
         {
             var machine = new ExpiryMachine(
                 new(scope, Changes.Lineage.HeldMs), scope.Store(store), after, (key, timeMs) => Open(scope)(key, null, new Event<TKey, TValue>(Changes.Key.Read(key), default!, timeMs)));
@@ -183,27 +183,27 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     }
 
     /// <summary>The function that stores a new value in one task, and notifies the table's observers.</summary>
-    internal Change Open(TaskScope scope) => scope.Once(this, () =>
+    internal Change Open(TaskContext scope) => scope.Once(this, () =>
     {
-        var (state, next, followers) = (scope.Store(Store), Changes.Open(scope), _followers.ConvertAll(follower => follower(scope)));
+        var (state, next, observers) = (scope.Store(Store), Changes.Open(scope), _observers.ConvertAll(observer => observer(scope)));
         return new Change((byte[] key, byte[]? value, in Event<TKey, TValue> e) =>
         {
-            var before = followers.Count == 0 ? null : state.Get(key);
+            var before = observers.Count == 0 ? null : state.Get(key);
             state.Put(key, value);
             if (value is not null || HasNull)
             {
                 next(e);
             }
 
-            foreach (var follower in followers)
+            foreach (var observer in observers)
             {
-                follower(key, before, value, e);
+                observer(key, before, value, e);
             }
         });
     });
 
     /// <summary>The handler for the records of the table's source topic.</summary>
-    internal Action<Arrived> OpenSource(TaskScope scope)
+    internal Action<InputRecord> OpenSource(TaskContext scope)
     {
         var keep = Open(scope);
         return record =>
@@ -222,16 +222,16 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
     private EventTable<TKey, TOut> Join<TOtherKey, TOther, TOut>(string name, EventTable<TOtherKey, TOther> other, Func<TValue, TOtherKey?> key, Func<TValue, TOther?, TOut> join, bool isLeft)
     {
         ArgumentNullException.ThrowIfNull(other);
-        var (topology, part, otherPart) = (Changes.Topology, Changes.Part, other.Changes.Part);
+        var (topology, subtopology, otherSubtopology) = (Changes.Topology, Changes.Subtopology, other.Changes.Subtopology);
         Changes.RequireSame(other.Changes.Topology);
         var joined = new EventTable<TKey, TOut>(
-            new EventStream<TKey, TOut>(topology, part, Changes.Key, Changes.Lineage.With(other.Changes.Lineage)),
-            topology.AddStore(name, part, "join tables", $"one {topology.SerdeOf<TOut>().Form} for each {Changes.Key.Form}"));
-        var asking = topology.AddStore($"{name}-asking", otherPart, "by", $"keys as {Changes.Key.Form}, by {other.Changes.Key.Form}", isOrdered: true);
-        var (asks, answers) = ($"{topology.Name}-{name}-asks", $"{topology.Name}-{name}-answers");
-        topology.Partitioner.Note(asks, other.Changes.Key.SuffixBytes);
-        topology.Partitioner.Note(answers, Changes.Key.SuffixBytes);
-        var by = new ForeignKeyJoin(name, asks, answers, value => other.Changes.Key.Write(key(Value.Read(value))!), (TaskScope scope, byte[] at, byte[]? another, in Arrived cause) =>
+            new EventStream<TKey, TOut>(topology, subtopology, Changes.Key, Changes.Lineage.With(other.Changes.Lineage)),
+            topology.AddStore(name, subtopology, "join tables", $"one {topology.SerdeOf<TOut>().Format} for each {Changes.Key.Format}"));
+        var subscriptionStore = topology.AddStore($"{name}-asking", otherSubtopology, "by", $"keys as {Changes.Key.Format}, by {other.Changes.Key.Format}", isOrdered: true);
+        var (subscriptionTopic, responseTopic) = ($"{topology.Name}-{name}-asks", $"{topology.Name}-{name}-answers");
+        topology.Partitioner.Register(subscriptionTopic, other.Changes.Key.SuffixBytes);
+        topology.Partitioner.Register(responseTopic, Changes.Key.SuffixBytes);
+        var foreignKeyJoin = new ForeignKeyJoin(name, subscriptionTopic, responseTopic, value => other.Changes.Key.Write(key(Value.Read(value))!), (TaskContext scope, byte[] at, byte[]? another, in InputRecord cause) =>
         {
             var value = scope.Store(Store).Get(at);
             var isIn = value is not null && (isLeft || another is not null);
@@ -242,21 +242,21 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
                 joined.Open(scope)(at, bytes, new Event<TKey, TOut>(Changes.Key.Read(at), result!, cause.TimestampMs) { Headers = cause.Headers });
             }
         });
-        topology.AddOwnSource(asks, otherPart, part, scope => by.OpenAsks(scope, scope.Store(other.Store), scope.Store(asking)));
-        topology.AddOwnSource(answers, part, otherPart, scope => by.OpenAnswers(scope, scope.Store(Store)));
-        _followers.Add(scope =>
+        topology.AddInternalSource(subscriptionTopic, otherSubtopology, subtopology, scope => foreignKeyJoin.OpenSubscriptions(scope, scope.Store(other.Store), scope.Store(subscriptionStore)));
+        topology.AddInternalSource(responseTopic, subtopology, otherSubtopology, scope => foreignKeyJoin.OpenResponses(scope, scope.Store(Store)));
+        _observers.Add(scope =>
         {
             _ = joined.Open(scope);
-            return (byte[] at, byte[]? before, byte[]? value, in Event<TKey, TValue> e) => by.Changed(scope, at, before, value, Cause(at, e.TimestampMs, e.Headers));
+            return (byte[] at, byte[]? before, byte[]? value, in Event<TKey, TValue> e) => foreignKeyJoin.Changed(scope, at, before, value, Cause(at, e.TimestampMs, e.Headers));
         });
-        other._followers.Add(scope =>
+        other._observers.Add(scope =>
         {
-            var asked = scope.Store(asking);
-            return (byte[] at, byte[]? _, byte[]? value, in Event<TOtherKey, TOther> e) => by.OtherChanged(scope, asked, value, Cause(at, e.TimestampMs, e.Headers));
+            var subscriptions = scope.Store(subscriptionStore);
+            return (byte[] at, byte[]? _, byte[]? value, in Event<TOtherKey, TOther> e) => foreignKeyJoin.OtherChanged(scope, subscriptions, value, Cause(at, e.TimestampMs, e.Headers));
         });
         return joined;
 
-        static Arrived Cause(byte[] at, long timestampMs, IReadOnlyList<RecordHeader> headers) => new(default, Offset.None, timestampMs, at, null, headers);
+        static InputRecord Cause(byte[] at, long timestampMs, IReadOnlyList<RecordHeader> headers) => new(default, Offset.None, timestampMs, at, null, headers);
     }
 
     private EventTable<TKey, TOut> Join<TOther, TOut>(string name, EventTable<TKey, TOther> other, Func<TValue?, TOther?, TOut> join, Func<bool, bool, bool> isIn)
@@ -264,23 +264,23 @@ public sealed class EventTable<TKey, TValue> : IStoreTable
         ArgumentNullException.ThrowIfNull(other);
         var topology = Changes.Topology;
         Changes.RequireSame(other.Changes.Topology);
-        Changes.Part.Unite(other.Changes.Part);
+        Changes.Subtopology.Unite(other.Changes.Subtopology);
         var joined = new EventTable<TKey, TOut>(
-            new EventStream<TKey, TOut>(topology, Changes.Part, Changes.Key, Changes.Lineage.With(other.Changes.Lineage)),
-            topology.AddStore(name, Changes.Part, "join tables", $"one {topology.SerdeOf<TOut>().Form} for each {Changes.Key.Form}"));
-        _followers.Add(scope =>
+            new EventStream<TKey, TOut>(topology, Changes.Subtopology, Changes.Key, Changes.Lineage.With(other.Changes.Lineage)),
+            topology.AddStore(name, Changes.Subtopology, "join tables", $"one {topology.SerdeOf<TOut>().Format} for each {Changes.Key.Format}"));
+        _observers.Add(scope =>
         {
-            var renew = Renewing(scope);
-            return (byte[] key, byte[]? _, byte[]? _, in Event<TKey, TValue> e) => renew(key, e.With<TOut>(default!));
+            var rejoin = Rejoining(scope);
+            return (byte[] key, byte[]? _, byte[]? _, in Event<TKey, TValue> e) => rejoin(key, e.With<TOut>(default!));
         });
-        other._followers.Add(scope =>
+        other._observers.Add(scope =>
         {
-            var renew = Renewing(scope);
-            return (byte[] key, byte[]? _, byte[]? _, in Event<TKey, TOther> e) => renew(key, e.With<TOut>(default!));
+            var rejoin = Rejoining(scope);
+            return (byte[] key, byte[]? _, byte[]? _, in Event<TKey, TOther> e) => rejoin(key, e.With<TOut>(default!));
         });
         return joined;
 
-        Action<byte[], Event<TKey, TOut>> Renewing(TaskScope scope)
+        Action<byte[], Event<TKey, TOut>> Rejoining(TaskContext scope)
         {
             var (here, there, results, keep) = (scope.Store(Store), scope.Store(other.Store), scope.Store(joined.Store), joined.Open(scope));
             return (key, e) =>

@@ -8,29 +8,29 @@ namespace ActorBroker.Streams.Topologies;
 
 /// <summary>A foreign-key join. The foreign key may be in another partition, so each value subscribes to it through one topic, and receives the other table's value through a second topic: at once, and on each change.</summary>
 /// <remarks>Follows KIP-213. A response carries the hash of the subscribing value, and is discarded if that value has changed since.</remarks>
-/// <param name="wanted">Extracts the serialized foreign key from a serialized value; null if it has none.</param>
+/// <param name="foreignKeyOf">Extracts the serialized foreign key from a serialized value; null if it has none.</param>
 /// <param name="found">Receives the other table's value for a key, or null.</param>
-internal sealed class ForeignKeyJoin(string name, string asks, string answers, Func<byte[], byte[]?> wanted, ForeignKeyJoin.Found found)
+internal sealed class ForeignKeyJoin(string name, string subscriptionTopic, string responseTopic, Func<byte[], byte[]?> foreignKeyOf, ForeignKeyJoin.Found found)
 {
     private const int HashBytes = 16;
 
     /// <summary>Receives the other table's value for a key, or null, with the record that supplies the timestamp and headers.</summary>
-    internal delegate void Found(TaskScope scope, byte[] key, byte[]? other, in Arrived answer);
+    internal delegate void Found(TaskContext scope, byte[] key, byte[]? other, in InputRecord response);
 
     /// <summary>On the left side: updates the subscription after a value has changed.</summary>
     /// <param name="changed">Supplies the timestamp and headers of the change.</param>
-    public void Changed(TaskScope scope, byte[] key, byte[]? before, byte[]? value, in Arrived changed)
+    public void Changed(TaskContext scope, byte[] key, byte[]? before, byte[]? value, in InputRecord changed)
     {
         scope.Operator = name;
-        var (old, now) = (before is null ? null : wanted(before), value is null ? null : wanted(value));
+        var (old, now) = (before is null ? null : foreignKeyOf(before), value is null ? null : foreignKeyOf(value));
         if (old is not null && (now is null || !old.AsSpan().SequenceEqual(now)))
         {
-            scope.Send(asks, old, Message(isThere: false, [], key), changed.TimestampMs, changed.Headers);
+            scope.Send(subscriptionTopic, old, Message(isPresent: false, [], key), changed.TimestampMs, changed.Headers);
         }
 
         if (now is not null)
         {
-            scope.Send(asks, now, Message(isThere: true, XxHash128.Hash(value!), key), changed.TimestampMs, changed.Headers);
+            scope.Send(subscriptionTopic, now, Message(isPresent: true, XxHash128.Hash(value!), key), changed.TimestampMs, changed.Headers);
         }
         else
         {
@@ -39,53 +39,53 @@ internal sealed class ForeignKeyJoin(string name, string asks, string answers, F
     }
 
     /// <summary>On the right side: the handler that stores subscriptions and responds to them.</summary>
-    /// <param name="asking">The subscriptions: (foreign key, key) → hash of the value.</param>
-    public Action<Arrived> OpenAsks(TaskScope scope, StateStore others, StateStore asking) => ask =>
+    /// <param name="subscriptions">The subscriptions: (foreign key, key) → hash of the value.</param>
+    public Action<InputRecord> OpenSubscriptions(TaskContext scope, StateStore others, StateStore subscriptions) => subscription =>
     {
         scope.Operator = name;
-        var (isThere, hash, key) = Read(ask.Value);
-        var at = WindowBytes.KeyThenKey(ask.Key, key);
-        if (isThere)
+        var (isPresent, hash, key) = Read(subscription.Value);
+        var at = WindowBytes.KeyThenKey(subscription.Key, key);
+        if (isPresent)
         {
-            asking.Put(at, hash);
-            Answer(scope, key, hash, others.Get(ask.Key!), ask);
+            subscriptions.Put(at, hash);
+            Respond(scope, key, hash, others.Get(subscription.Key!), subscription);
         }
-        else if (asking.Get(at) is not null)
+        else if (subscriptions.Get(at) is not null)
         {
-            asking.Put(at, null);
+            subscriptions.Put(at, null);
         }
     };
 
     /// <summary>On the right side: notifies the subscribers of a changed value.</summary>
-    public void OtherChanged(TaskScope scope, StateStore asking, byte[]? value, in Arrived changed)
+    public void OtherChanged(TaskContext scope, StateStore subscriptions, byte[]? value, in InputRecord changed)
     {
         scope.Operator = name;
         var all = WindowBytes.KeyThenKey(changed.Key, []);
-        foreach (var (at, hash) in asking.Scan(all, WindowBytes.After(all)))
+        foreach (var (at, hash) in subscriptions.Scan(all, WindowBytes.After(all)))
         {
-            Answer(scope, at[all.Length..], hash, value, changed);
+            Respond(scope, at[all.Length..], hash, value, changed);
         }
     }
 
     /// <summary>On the left side: the handler for responses, which discards stale ones.</summary>
-    public Action<Arrived> OpenAnswers(TaskScope scope, StateStore values) => answer =>
+    public Action<InputRecord> OpenResponses(TaskContext scope, StateStore values) => response =>
     {
         scope.Operator = name;
-        var (isThere, hash, other) = Read(answer.Value);
-        if (values.Get(answer.Key!) is { } value && XxHash128.Hash(value).AsSpan().SequenceEqual(hash))
+        var (isPresent, hash, other) = Read(response.Value);
+        if (values.Get(response.Key!) is { } value && XxHash128.Hash(value).AsSpan().SequenceEqual(hash))
         {
-            found(scope, answer.Key!, isThere ? other : null, answer);
+            found(scope, response.Key!, isPresent ? other : null, response);
         }
     };
 
-    private void Answer(TaskScope scope, byte[] key, byte[] hash, byte[]? other, in Arrived cause) =>
-        scope.Send(answers, key, Message(other is not null, hash, other ?? []), cause.TimestampMs, cause.Headers);
+    private void Respond(TaskContext scope, byte[] key, byte[] hash, byte[]? other, in InputRecord cause) =>
+        scope.Send(responseTopic, key, Message(other is not null, hash, other ?? []), cause.TimestampMs, cause.Headers);
 
     /// <summary>Encodes a message: a presence flag of one byte, the hash, and the payload.</summary>
-    private static byte[] Message(bool isThere, byte[] hash, byte[] rest)
+    private static byte[] Message(bool isPresent, byte[] hash, byte[] rest)
     {
         var bytes = new byte[1 + HashBytes + rest.Length];
-        bytes[0] = isThere ? (byte)1 : (byte)0;
+        bytes[0] = isPresent ? (byte)1 : (byte)0;
         hash.CopyTo(bytes, 1);
         rest.CopyTo(bytes, 1 + HashBytes);
         return bytes;

@@ -20,7 +20,7 @@ public sealed class GroupedTable<TKey, TValue>
     /// <param name="seed">The initial state of each group.</param>
     /// <param name="subtract">The inverse of <paramref name="add"/>.</param>
     public EventTable<TKey, TState> Aggregate<TState>(string name, TState seed, Func<TState, TValue, TState> add, Func<TState, TValue, TState> subtract) =>
-        _changes.Remembering($"{name}-members", $"one {_value.Form} for each member", Exchange).Where(e => e.Value is not (null, null)).Aggregate(name, seed, (state, change) =>
+        _changes.SelectWithState($"{name}-members", $"one {_value.Format} for each member", Exchange).Where(e => e.Value is not (null, null)).Aggregate(name, seed, (state, change) =>
         {
             var rest = change.Leaves is null ? state : subtract(state, _value.Read(change.Leaves));
             return change.Comes is null ? rest : add(rest, _value.Read(change.Comes));

@@ -11,7 +11,7 @@ internal sealed class KeyPartitioner : IPartitioner
     private readonly ConcurrentDictionary<string, int> _suffixBytes = new(StringComparer.Ordinal);
 
     /// <param name="suffixBytes">The number of trailing key bytes to ignore in that topic.</param>
-    public void Note(string topic, int suffixBytes) => _suffixBytes[topic] = suffixBytes;
+    public void Register(string topic, int suffixBytes) => _suffixBytes[topic] = suffixBytes;
 
     public int Choose(string topic, NullableBytes key, int partitionCount) => !key.IsNull && _suffixBytes.TryGetValue(topic, out var suffix) && suffix > 0
         ? Murmur2.PartitionOf(key.Span[..^suffix], partitionCount)

@@ -37,14 +37,14 @@ public sealed class SessionStream<TKey, TValue>
     {
         var topology = _events.Topology;
         var store = topology.AddStore(
-            name, _events.Part, "session", $"sessions, with one {topology.SerdeOf<TState>().Form} for each {_events.Key.Form}", isOrdered: true, new(isCount, _events.Lineage.Topics));
-        var collecting = new Collecting<TValue, TState>(first, add, topology.SerdeOf<TState>());
+            name, _events.Subtopology, "session", $"sessions, with one {topology.SerdeOf<TState>().Format} for each {_events.Key.Format}", isOrdered: true, new(isCount, _events.Lineage.Topics));
+        var aggregator = new Aggregator<TValue, TState>(first, add, topology.SerdeOf<TState>());
         var lineage = emit == Emit.OnClose ? _events.Lineage.Held(_window.GapMs + _window.GraceMs) : _events.Lineage;
-        var results = new EventStream<Windowed<TKey>, TState>(topology, _events.Part, topology.SerdeOf<Windowed<TKey>>(), lineage);
+        var results = new EventStream<Windowed<TKey>, TState>(topology, _events.Subtopology, topology.SerdeOf<Windowed<TKey>>(), lineage);
         _events.AddWithLate(name, scope =>
         {
-            var sessions = new SessionMachine<TKey, TValue, TState>(new(scope, _events.Lineage.HeldMs), scope.Store(store), _window, _events.Key, collecting, merge, results.Open(scope)) { Emit = emit };
-            return sessions.Take;
+            var sessions = new SessionMachine<TKey, TValue, TState>(new(scope, _events.Lineage.HeldMs), scope.Store(store), _window, _events.Key, aggregator, merge, results.Open(scope)) { Emit = emit };
+            return sessions.Process;
         });
         return results;
     }

@@ -34,22 +34,22 @@ public sealed class WindowedStream<TKey, TValue>
     private EventStream<Windowed<TKey>, TState> Aggregate<TState>(string name, Func<TState, TValue, TState> add, Func<TValue, TState> first, Emit emit, bool isCount = false)
     {
         var topology = _events.Topology;
-        var what = _window.IsSliding ? $"events of the last {_window.Size} as {topology.SerdeOf<TValue>().Form}, by {_events.Key.Form}"
-            : $"windows of {_window.Size} every {_window.Every}, with one {topology.SerdeOf<TState>().Form} for each {_events.Key.Form}";
-        var store = topology.AddStore(name, _events.Part, "window", what, isOrdered: true, new(isCount, _events.Lineage.Topics));
-        var collecting = new Collecting<TValue, TState>(first, add, topology.SerdeOf<TState>());
+        var what = _window.IsSliding ? $"events of the last {_window.Size} as {topology.SerdeOf<TValue>().Format}, by {_events.Key.Format}"
+            : $"windows of {_window.Size} every {_window.Every}, with one {topology.SerdeOf<TState>().Format} for each {_events.Key.Format}";
+        var store = topology.AddStore(name, _events.Subtopology, "window", what, isOrdered: true, new(isCount, _events.Lineage.Topics));
+        var aggregator = new Aggregator<TValue, TState>(first, add, topology.SerdeOf<TState>());
         var lineage = emit == Emit.OnClose ? _events.Lineage.Held((_window.IsSliding ? 0 : _window.SizeMs) + _window.GraceMs) : _events.Lineage;
-        var results = new EventStream<Windowed<TKey>, TState>(topology, _events.Part, topology.SerdeOf<Windowed<TKey>>(), lineage);
+        var results = new EventStream<Windowed<TKey>, TState>(topology, _events.Subtopology, topology.SerdeOf<Windowed<TKey>>(), lineage);
         _events.AddWithLate(name, scope =>
         {
             var clock = new OperatorClock(scope, _events.Lineage.HeldMs);
             if (_window.IsSliding)
             {
                 return new SlidingMachine<TKey, TValue, TState>(
-                    clock, scope.Store(store), _window, emit, _events.Key, topology.SerdeOf<TValue>(), collecting, results.Open(scope)).Take;
+                    clock, scope.Store(store), _window, emit, _events.Key, topology.SerdeOf<TValue>(), aggregator, results.Open(scope)).Process;
             }
 
-            return new WindowMachine<TKey, TValue, TState>(clock, scope.Store(store), _window, emit, _events.Key, collecting, results.Open(scope)).Take;
+            return new WindowMachine<TKey, TValue, TState>(clock, scope.Store(store), _window, emit, _events.Key, aggregator, results.Open(scope)).Process;
         });
         return results;
     }

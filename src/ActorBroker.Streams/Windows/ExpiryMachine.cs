@@ -13,7 +13,7 @@ internal sealed class ExpiryMachine
 
     private const byte ByTime = 0;
     private const byte ByKey = 1;
-    private readonly TaskScope _scope;
+    private readonly TaskContext _scope;
     private readonly OperatorClock _clock;
     private readonly StateStore _store;
     private readonly Action<byte[], long> _expire;
@@ -29,18 +29,18 @@ internal sealed class ExpiryMachine
         (_clock, _scope) = (clock, clock.Scope);
         (_store, _expire, _afterMs) = (store, expire, (long)after.TotalMilliseconds);
         _stepMs = Math.Max(1, _afterMs / StepsEach);
-        clock.OnMoved(Close);
+        clock.OnAdvanced(Close);
         StoredTime.Keep(_scope, store, FindOldest);
     }
 
-    /// <param name="isThere">False if the key was deleted.</param>
-    public void Changed(byte[] key, bool isThere)
+    /// <param name="exists">False if the key was deleted.</param>
+    public void Changed(byte[] key, bool exists)
     {
         byte[] byKey = [ByKey, .. key];
         var (before, now) = (_store.Get(byKey), Math.Max(0, _scope.NewestMs) / _stepMs * _stepMs);
         if (before is not null)
         {
-            if (isThere && BinaryPrimitives.ReadInt64BigEndian(before) == now)
+            if (exists && BinaryPrimitives.ReadInt64BigEndian(before) == now)
             {
                 return;
             }
@@ -48,7 +48,7 @@ internal sealed class ExpiryMachine
             _store.Put([ByTime, .. before, .. key], null);
         }
 
-        if (isThere)
+        if (exists)
         {
             var time = new byte[sizeof(long)];
             BinaryPrimitives.WriteInt64BigEndian(time, now);

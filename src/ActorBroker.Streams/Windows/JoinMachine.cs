@@ -8,29 +8,29 @@ namespace ActorBroker.Streams.Windows;
 /// <remarks>An event's mark means that it has been matched.</remarks>
 internal sealed class JoinMachine<TKey, TValue, TOther, TOut>
 {
-    private readonly TaskScope _scope;
+    private readonly TaskContext _scope;
     private readonly OperatorClock _clock;
     private readonly StateStore _store;
     private readonly JoinWindow _window;
     private readonly Serde<TKey> _key;
-    private readonly KeptEvents<TValue> _events;
+    private readonly EventBuffer<TValue> _events;
     private readonly Func<TValue, TOther?, TOut> _join;
-    private readonly bool _tellsUnmatched;
+    private readonly bool _emitsUnmatched;
     private readonly Step<TKey, TOut> _next;
     private readonly PriorityQueue<byte[], long> _times = new();
 
-    /// <param name="tellsUnmatched">Whether an unmatched event is emitted when its window closes.</param>
+    /// <param name="emitsUnmatched">Whether an unmatched event is emitted when its window closes.</param>
     public JoinMachine(
-        OperatorClock clock, StateStore store, JoinWindow window, Serde<TKey> key, Serde<TValue> value, Func<TValue, TOther?, TOut> join, bool tellsUnmatched, Step<TKey, TOut> next)
+        OperatorClock clock, StateStore store, JoinWindow window, Serde<TKey> key, Serde<TValue> value, Func<TValue, TOther?, TOut> join, bool emitsUnmatched, Step<TKey, TOut> next)
     {
         (_clock, _scope) = (clock, clock.Scope);
-        (_store, _window, _key, _events, _join, _tellsUnmatched, _next) = (store, window, key, new KeptEvents<TValue>(store, value, hasMark: 1), join, tellsUnmatched, next);
-        clock.OnMoved(Close);
+        (_store, _window, _key, _events, _join, _emitsUnmatched, _next) = (store, window, key, new EventBuffer<TValue>(store, value, markBit: 1), join, emitsUnmatched, next);
+        clock.OnAdvanced(Close);
         StoredTime.Keep(_scope, store, Load);
     }
 
     /// <returns>False if the event is too late.</returns>
-    public bool Take(byte[] key, in Event<TKey, TValue> e, JoinMachine<TKey, TOther, TValue, TOut> others)
+    public bool Process(byte[] key, in Event<TKey, TValue> e, JoinMachine<TKey, TOther, TValue, TOut> others)
     {
         if (IsOver(e.TimestampMs))
         {
@@ -55,7 +55,7 @@ internal sealed class JoinMachine<TKey, TValue, TOther, TOut>
         foreach (var (at, kept) in _events.Range(key, timeMs - _window.WithinMs, timeMs + _window.WithinMs))
         {
             found.Add((_events.ValueOf(kept), Split(at).TimeMs));
-            if (_tellsUnmatched && !_events.IsMarked(kept))
+            if (_emitsUnmatched && !_events.IsMarked(kept))
             {
                 _events.Mark(at, kept);
             }
@@ -75,7 +75,7 @@ internal sealed class JoinMachine<TKey, TValue, TOther, TOut>
             }
 
             _store.Put(at, null);
-            if (_tellsUnmatched && !_events.IsMarked(kept))
+            if (_emitsUnmatched && !_events.IsMarked(kept))
             {
                 _scope.Operator = _store.Name;
                 var key = Split(at).Key;

@@ -9,12 +9,12 @@ namespace ActorBroker.Streams.Windows;
 /// <remarks>Store layout: (key, start) → the last event's timestamp, then the aggregate.</remarks>
 internal sealed class SessionMachine<TKey, TValue, TState>
 {
-    private readonly TaskScope _scope;
+    private readonly TaskContext _scope;
     private readonly OperatorClock _clock;
     private readonly StateStore _store;
     private readonly SessionWindow _window;
     private readonly Serde<TKey> _key;
-    private readonly Collecting<TValue, TState> _collecting;
+    private readonly Aggregator<TValue, TState> _aggregator;
     private readonly Func<TState, TState, TState> _merge;
     private readonly Step<Windowed<TKey>, TState> _next;
 
@@ -26,20 +26,20 @@ internal sealed class SessionMachine<TKey, TValue, TState>
         StateStore store,
         SessionWindow window,
         Serde<TKey> key,
-        Collecting<TValue, TState> collecting,
+        Aggregator<TValue, TState> aggregator,
         Func<TState, TState, TState> merge,
         Step<Windowed<TKey>, TState> next)
     {
         (_clock, _scope) = (clock, clock.Scope);
-        (_store, _window, _key, _collecting, _merge, _next) = (store, window, key, collecting, merge, next);
-        clock.OnMoved(Close);
+        (_store, _window, _key, _aggregator, _merge, _next) = (store, window, key, aggregator, merge, next);
+        clock.OnAdvanced(Close);
         StoredTime.Keep(_scope, store, Load);
     }
 
     public required Emit Emit { get; init; }
 
     /// <returns>False if the event's session has closed.</returns>
-    public bool Take(byte[] key, in Event<TKey, TValue> e)
+    public bool Process(byte[] key, in Event<TKey, TValue> e)
     {
         var time = e.TimestampMs;
         var near = _store.Scan(KeyThenTime(key, long.MinValue), KeyThenTime(key, long.MaxValue))
@@ -53,15 +53,15 @@ internal sealed class SessionMachine<TKey, TValue, TState>
         TState? joined = default;
         foreach (var (at, value) in near)
         {
-            var state = _collecting.State.Read(value[sizeof(long)..]);
+            var state = _aggregator.State.Read(value[sizeof(long)..]);
             joined = at == near[0].Key ? state : _merge(joined!, state);
             (start, end) = (Math.Min(start, Split(at).TimeMs), Math.Max(end, EndOf(value)));
             _store.Put(at, null);
         }
 
         var to = KeyThenTime(key, start);
-        var result = near.Count == 0 ? _collecting.First(e.Value) : _collecting.Add(joined!, e.Value);
-        _store.Put(to, ValueOf(end, _collecting.Write(result)));
+        var result = near.Count == 0 ? _aggregator.First(e.Value) : _aggregator.Add(joined!, e.Value);
+        _store.Put(to, ValueOf(end, _aggregator.Write(result)));
         _ends.Enqueue(to, end);
         if (Emit == Emit.OnUpdate)
         {
@@ -90,7 +90,7 @@ internal sealed class SessionMachine<TKey, TValue, TState>
             _scope.Operator = _store.Name;
             var ((key, start), result) = (Split(at), value[sizeof(long)..]);
             _scope.AttemptResult(_store.Name, key, result, end, () =>
-                _next(new Event<Windowed<TKey>, TState>(new Windowed<TKey>(_key.Read(key), start, end), _collecting.State.Read(result), end)));
+                _next(new Event<Windowed<TKey>, TState>(new Windowed<TKey>(_key.Read(key), start, end), _aggregator.State.Read(result), end)));
         }
     }
 

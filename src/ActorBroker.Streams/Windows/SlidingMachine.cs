@@ -8,14 +8,14 @@ namespace ActorBroker.Streams.Windows;
 /// <remarks>An event is marked if its window has emitted its result, or never will. Results are recomputed from a window's events: storing them would cost each event one write for every window that contains it.</remarks>
 internal sealed class SlidingMachine<TKey, TValue, TState>
 {
-    private readonly TaskScope _scope;
+    private readonly TaskContext _scope;
     private readonly OperatorClock _clock;
     private readonly StateStore _store;
     private readonly TimeWindow _window;
     private readonly Emit _emit;
     private readonly Serde<TKey> _key;
-    private readonly KeptEvents<TValue> _events;
-    private readonly Collecting<TValue, TState> _collecting;
+    private readonly EventBuffer<TValue> _events;
+    private readonly Aggregator<TValue, TState> _aggregator;
     private readonly Step<Windowed<TKey>, TState> _next;
 
     /// <summary>The events that can still be part of a window.</summary>
@@ -31,17 +31,17 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
         Emit emit,
         Serde<TKey> key,
         Serde<TValue> value,
-        Collecting<TValue, TState> collecting,
+        Aggregator<TValue, TState> aggregator,
         Step<Windowed<TKey>, TState> next)
     {
         (_clock, _scope) = (clock, clock.Scope);
-        (_store, _window, _emit, _key, _events, _collecting, _next) = (store, window, emit, key, new KeptEvents<TValue>(store, value, hasMark: 2), collecting, next);
-        clock.OnMoved(Close);
+        (_store, _window, _emit, _key, _events, _aggregator, _next) = (store, window, emit, key, new EventBuffer<TValue>(store, value, markBit: 2), aggregator, next);
+        clock.OnAdvanced(Close);
         StoredTime.Keep(_scope, store, Load);
     }
 
     /// <returns>False if the event's own window has closed and no open window contains it.</returns>
-    public bool Take(byte[] key, in Event<TKey, TValue> e)
+    public bool Process(byte[] key, in Event<TKey, TValue> e)
     {
         var isLate = IsClosed(e.TimestampMs);
         if (isLate && !_events.Range(key, e.TimestampMs, e.TimestampMs + _window.SizeMs).Exists(entry => !IsClosed(Split(entry.Key).TimeMs)))
@@ -98,7 +98,7 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
         foreach (var (_, kept) in _events.Range(key, endMs - _window.SizeMs, endMs))
         {
             var value = _events.ValueOf(kept);
-            (result, isFirst) = (isFirst ? _collecting.First(value) : _collecting.Add(result, value), false);
+            (result, isFirst) = (isFirst ? _aggregator.First(value) : _aggregator.Add(result, value), false);
         }
 
         return result;
@@ -120,10 +120,10 @@ internal sealed class SlidingMachine<TKey, TValue, TState>
         }
     }
 
-    private void Keep(byte[] at, long timeMs, bool isTold)
+    private void Keep(byte[] at, long timeMs, bool isEmitted)
     {
         _times.Enqueue(at, timeMs);
-        if (_emit == Emit.OnClose && !isTold && !IsRepeated(at))
+        if (_emit == Emit.OnClose && !isEmitted && !IsRepeated(at))
         {
             _open.Enqueue(at, timeMs);
         }

@@ -10,7 +10,7 @@ internal static class StoredTime
     private static readonly byte[] Key = [];
 
     /// <param name="load">Rebuilds the operator's in-memory state after its store was restored or rolled back.</param>
-    public static void Keep(TaskScope scope, StateStore store, Action load)
+    public static void Keep(TaskContext scope, StateStore store, Action load)
     {
         scope.Savers.Add(() =>
         {

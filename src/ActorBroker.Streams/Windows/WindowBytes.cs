@@ -46,9 +46,9 @@ internal static class WindowBytes
     }
 
     /// <summary>The smallest key after all keys with this prefix. The prefix must have a byte other than 255.</summary>
-    public static byte[] After(ReadOnlySpan<byte> beginning)
+    public static byte[] After(ReadOnlySpan<byte> prefix)
     {
-        var after = beginning[..(beginning.LastIndexOfAnyExcept(byte.MaxValue) + 1)].ToArray();
+        var after = prefix[..(prefix.LastIndexOfAnyExcept(byte.MaxValue) + 1)].ToArray();
         after[^1]++;
         return after;
     }

@@ -9,47 +9,47 @@ namespace ActorBroker.Streams.Windows;
 /// <remarks>Store layout: (window start, key) → the last event's timestamp, then the aggregate. The oldest windows therefore sort first.</remarks>
 internal sealed class WindowMachine<TKey, TValue, TState>
 {
-    private readonly TaskScope _scope;
+    private readonly TaskContext _scope;
     private readonly OperatorClock _clock;
     private readonly StateStore _store;
     private readonly TimeWindow _window;
     private readonly Emit _emit;
     private readonly Serde<TKey> _key;
-    private readonly Collecting<TValue, TState> _collecting;
+    private readonly Aggregator<TValue, TState> _aggregator;
     private readonly Step<Windowed<TKey>, TState> _next;
 
     /// <summary>A lower bound for the starts of the open windows.</summary>
     private long _oldestMs = long.MaxValue;
 
-    public WindowMachine(OperatorClock clock, StateStore store, TimeWindow window, Emit emit, Serde<TKey> key, Collecting<TValue, TState> collecting, Step<Windowed<TKey>, TState> next)
+    public WindowMachine(OperatorClock clock, StateStore store, TimeWindow window, Emit emit, Serde<TKey> key, Aggregator<TValue, TState> aggregator, Step<Windowed<TKey>, TState> next)
     {
         (_clock, _scope) = (clock, clock.Scope);
-        (_store, _window, _emit, _key, _collecting, _next) = (store, window, emit, key, collecting, next);
-        clock.OnMoved(Close);
+        (_store, _window, _emit, _key, _aggregator, _next) = (store, window, emit, key, aggregator, next);
+        clock.OnAdvanced(Close);
         StoredTime.Keep(_scope, store, FindOldest);
     }
 
     /// <returns>False if all of the event's windows have closed.</returns>
-    public bool Take(byte[] key, in Event<TKey, TValue> e)
+    public bool Process(byte[] key, in Event<TKey, TValue> e)
     {
-        var isTaken = false;
+        var isAccepted = false;
         var last = e.TimestampMs - Modulo(e.TimestampMs, _window.EveryMs);
         for (var start = last; start > e.TimestampMs - _window.SizeMs && !IsClosed(start); start -= _window.EveryMs)
         {
-            isTaken = true;
+            isAccepted = true;
             _oldestMs = Math.Min(_oldestMs, start);
             var at = TimeThenKey(start, key);
             var before = _store.Get(at);
-            var result = before is null ? _collecting.First(e.Value) : _collecting.Add(_collecting.State.Read(before[sizeof(long)..]), e.Value);
+            var result = before is null ? _aggregator.First(e.Value) : _aggregator.Add(_aggregator.State.Read(before[sizeof(long)..]), e.Value);
             var time = Math.Max(e.TimestampMs, before is null ? long.MinValue : BinaryPrimitives.ReadInt64BigEndian(before));
-            _store.Put(at, ValueOf(time, _collecting.Write(result)));
+            _store.Put(at, ValueOf(time, _aggregator.Write(result)));
             if (_emit == Emit.OnUpdate)
             {
                 _next(new Event<Windowed<TKey>, TState>(new Windowed<TKey>(e.Key, start, start + _window.SizeMs), result, time) { Headers = e.Headers });
             }
         }
 
-        return isTaken;
+        return isAccepted;
     }
 
     private void Close()
@@ -70,7 +70,7 @@ internal sealed class WindowMachine<TKey, TValue, TState>
                 _scope.AttemptResult(_store.Name, key, result, time, () =>
                 {
                     var window = new Windowed<TKey>(_key.Read(key), ReadTime(at), ReadTime(at) + _window.SizeMs);
-                    _next(new Event<Windowed<TKey>, TState>(window, _collecting.State.Read(result), time));
+                    _next(new Event<Windowed<TKey>, TState>(window, _aggregator.State.Read(result), time));
                 });
             }
         }

@@ -13,7 +13,7 @@ internal enum ConnectorAction
 }
 
 [SchemaName("ConnectorOrder")]
-internal sealed record ConnectorOrder(ConnectorAction Action);
+internal sealed record ConnectorControlRequest(ConnectorAction Action);
 
 internal sealed record ConnectorView(
     [property: Description("The group of workers that runs it.")] string Workers,
@@ -26,16 +26,16 @@ internal sealed record ConnectorView(
 /// <summary>Connectors, with the status that their workers report. Settings are never shown, because they may hold secrets.</summary>
 internal static class ConnectorsApi
 {
-    public static IEnumerable<string> WorkerGroups(Call call) => ConnectorReports.WorkerGroups(call.Image.Topics.Keys);
+    public static IEnumerable<string> WorkerGroups(ApiCall call) => ConnectorReports.WorkerGroups(call.Image.Topics.Keys);
 
-    public static bool MayRead(Call call, ConnectorCatalog catalog) =>
+    public static bool MayRead(ApiCall call, ConnectorCatalog catalog) =>
         call.Caller.MayRead(catalog.Descriptions.Name) && call.Caller.MayRead(catalog.Statuses.Name);
 
     /// <inheritdoc cref="ConnectorReports.CurrentStatus"/>
-    public static ConnectorStatus? StatusOf(Call call, ConnectorDescription connector, IReadOnlyDictionary<string, ConnectorStatus?> all) =>
+    public static ConnectorStatus? StatusOf(ApiCall call, ConnectorDescription connector, IReadOnlyDictionary<string, ConnectorStatus?> all) =>
         ConnectorReports.CurrentStatus(connector, all, call.Services.Host.Clock);
 
-    public static async Task<ConnectorView[]> ListAsync(Call call)
+    public static async Task<ConnectorView[]> ListAsync(ApiCall call)
     {
         List<ConnectorView> all = [];
         foreach (var workers in WorkerGroups(call))
@@ -55,15 +55,15 @@ internal static class ConnectorsApi
     }
 
     /// <summary>A worker starts a connector again whenever its description is written.</summary>
-    public static async Task ControlAsync(Call call, ConnectorOrder order)
+    public static async Task ControlAsync(ApiCall call, ConnectorControlRequest request)
     {
-        call.Details = order.Action.ToString();
+        call.Details = request.Action.ToString();
         var catalog = ConnectorReports.IsWorkerGroup(call["workers"]) ? new ConnectorCatalog(call.Client, call["workers"]) : null;
         if (catalog is null || (await catalog.ListAsync(ct: call.Ct)).GetValueOrDefault(call["name"]) is not { Goal: not ConnectorGoal.Delete } connector)
         {
             throw Refusal.NotFound("There is no such connector, or it is being deleted.");
         }
 
-        await catalog.PutAsync(connector with { Goal = order.Action == ConnectorAction.Pause ? ConnectorGoal.Pause : ConnectorGoal.Run }, call.Ct);
+        await catalog.PutAsync(connector with { Goal = request.Action == ConnectorAction.Pause ? ConnectorGoal.Pause : ConnectorGoal.Run }, call.Ct);
     }
 }

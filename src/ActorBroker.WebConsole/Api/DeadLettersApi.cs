@@ -22,7 +22,7 @@ internal sealed record LetterView(
     bool IsReplayed);
 
 [SchemaName("LettersView")]
-internal sealed record LettersView(
+internal sealed record DeadLettersView(
     [property: Description("The most frequent reasons among pending dead letters; <id> stands for words with digits.")]
     DeadLetterReason[] Reasons,
     [property: Description("Pending dead letters with the requested reason. Counting ends at 100,000.")] int Count,
@@ -32,11 +32,11 @@ internal sealed record LettersView(
     bool MayReplay);
 
 [SchemaName("ReplayWish")]
-internal sealed record ReplayWish([property: Description("Filter by one of the counted reasons.")] string? Reason = null);
+internal sealed record ReplayRequest([property: Description("Filter by one of the counted reasons.")] string? Reason = null);
 
 [SchemaName("LetterEdit")]
-internal sealed record LetterEdit(
-    [property: Description("Replaces its value.")] GivenBytes? Value = null,
+internal sealed record DeadLetterEdit(
+    [property: Description("Replaces its value.")] BytesInput? Value = null,
     [property: Description("It is replayed without a value.")] bool IsTombstone = false,
     [property: Description("Replay even if already replayed.")] bool IsAgain = false);
 
@@ -56,15 +56,15 @@ internal static class DeadLettersApi
         new("replayed", "Include replayed dead letters.", "boolean"),
     ];
 
-    public static async Task<DeadLetterTopic[]> ListAsync(Call call)
+    public static async Task<DeadLetterTopic[]> ListAsync(ApiCall call)
     {
-        using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        using var permit = call.Services.Searches.Take(call.Caller.BoundUser);
         return [.. (await call.Admin.ListDeadLetterTopicsAsync(call.Ct)).Where(topic => call.Caller.MayRead(topic.Name))];
     }
 
-    public static async Task<LettersView> ReadAsync(Call call)
+    public static async Task<DeadLettersView> ReadAsync(ApiCall call)
     {
-        using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        using var permit = call.Services.Searches.Take(call.Caller.BoundUser);
         var topic = TopicOf(call);
         var filter = new DeadLetterFilter
         {
@@ -80,29 +80,29 @@ internal static class DeadLettersApi
 
         var reasons = await call.Admin.DeadLetterReasonsAsync(topic, ct: call.Ct);
         var count = reasons.Where(each => filter.ReasonMatches(each.Reason)).Sum(each => each.Count);
-        return new LettersView(
+        return new DeadLettersView(
             [.. ReasonPatterns.Merge(reasons).Take(ReasonsMax)], count, [.. letters.Take(ShownMax)], letters.Count > ShownMax,
-            DeadLetterAdmin.ReplayTopicOf(topic), call.Caller.MayWrite(topic + OwnNames.ReplayedSuffix));
+            DeadLetterAdmin.ReplayTopicOf(topic), call.Caller.MayWrite(topic + InternalNames.ReplayedSuffix));
     }
 
-    public static async Task<LetterView> ShowAsync(Call call) => await ViewOfAsync(await FindAsync(call), new RecordViewer(call, RecordViewer.WholeBytesMax));
+    public static async Task<LetterView> ShowAsync(ApiCall call) => await ViewOfAsync(await FindAsync(call), new RecordViewer(call, RecordViewer.WholeBytesMax));
 
-    public static async Task ReplayOneAsync(Call call, LetterEdit edit)
+    public static async Task ReplayOneAsync(ApiCall call, DeadLetterEdit edit)
     {
         var (letter, target) = (await FindAsync(call), TargetOf(call));
         if (letter.IsReplayed && !edit.IsAgain) throw new Refusal(StatusCodes.Status409Conflict, $"Dead letter {letter.Id} was replayed before. Set isAgain to send it once more.");
         call.Details = edit.Value is not null || edit.IsTombstone ? "edited" : "";
-        var value = edit.IsTombstone ? null : await GivenBytes.EncodeAsync(call, edit.Value) ?? letter.Value;
+        var value = edit.IsTombstone ? null : await BytesInput.EncodeAsync(call, edit.Value) ?? letter.Value;
         await call.Admin.ReplayDeadLetterAsync(letter with { Value = value }, target, call.Ct);
     }
 
-    public static async Task<Replayed> ReplayAllAsync(Call call, ReplayWish wish)
+    public static async Task<Replayed> ReplayAllAsync(ApiCall call, ReplayRequest request)
     {
-        using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        using var permit = call.Services.Searches.Take(call.Caller.BoundUser);
         var progress = new ReplayProgress(call);
         try
         {
-            var filter = new DeadLetterFilter { ReasonMatches = ReasonPatterns.Matching(wish.Reason) };
+            var filter = new DeadLetterFilter { ReasonMatches = ReasonPatterns.Matching(request.Reason) };
             return new Replayed(await call.Admin.ReplayDeadLettersAsync(TopicOf(call), filter, TargetOf(call), progress, call.Ct), IsDone: true);
         }
         catch (TimeoutException)
@@ -111,20 +111,20 @@ internal static class DeadLettersApi
         }
     }
 
-    private static string TopicOf(Call call) => DeadLetterAdmin.IsDeadLetterTopic(call.Topic().Name)
+    private static string TopicOf(ApiCall call) => DeadLetterAdmin.IsDeadLetterTopic(call.Topic().Name)
         || (bool.TryParse(call.Topic().Configs.GetValueOrDefault(ShareSettingNames.AcceptsDeadLetters), out var accepts) && accepts)
         ? call["topic"]
         : throw Refusal.NotFound($"Topic {call["topic"]} has no dead letters: such topics are called GROUP.dead-letters, or NAME-dead-letters.");
 
     private static DeadLetterId IdOf(string text) => DeadLetterId.Parse(text) ?? throw Refusal.BadRequest("The id of a dead letter is PARTITION@OFFSET, such as 0@17.");
 
-    private static async Task<DeadLetter> FindAsync(Call call) =>
+    private static async Task<DeadLetter> FindAsync(ApiCall call) =>
         await call.Admin.FindDeadLetterAsync(TopicOf(call), IdOf(call["id"]), call.Ct) ?? throw Refusal.NotFound("There is no such dead letter, or not any more.");
 
-    private static string TargetOf(Call call)
+    private static string TargetOf(ApiCall call)
     {
-        var (target, marks) = (RecordsApi.Writable(call, call.Topic("target")).Name, call["topic"] + OwnNames.ReplayedSuffix);
-        if (call.Image.Topic(marks) is null) call.Demand(new Need(AccessOperation.Create, ResourceKind.Topic, marks, OrOnCluster: true));
+        var (target, marks) = (RecordsApi.Writable(call, call.Topic("target")).Name, call["topic"] + InternalNames.ReplayedSuffix);
+        if (call.Image.Topic(marks) is null) call.Demand(new RequiredPermission(AccessOperation.Create, ResourceKind.Topic, marks, OrOnCluster: true));
         return target == call["topic"] ? throw Refusal.BadRequest("Dead letters cannot be replayed to their own topic.") : target;
     }
 
@@ -139,7 +139,7 @@ internal static class DeadLettersApi
     }
 
     /// <summary>Ends a long replay at a point where every sent record is marked as replayed, so that the next request sends nothing twice.</summary>
-    private sealed class ReplayProgress(Call call) : IProgress<long>
+    private sealed class ReplayProgress(ApiCall call) : IProgress<long>
     {
         private readonly long _began = call.Services.Host.Clock.GetTimestamp();
 

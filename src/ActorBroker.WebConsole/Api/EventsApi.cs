@@ -29,11 +29,11 @@ internal static class EventsApi
         new("take", $"Maximum results: 1 to {EventsMax}; 100 by default.", "integer"),
     ];
 
-    public static async Task<EventsView> ListAsync(Call call)
+    public static async Task<EventsView> ListAsync(ApiCall call)
     {
         var take = call.Query<int>("take") ?? 100;
         if (take is < 1 or > EventsMax) throw Refusal.BadRequest($"take={take}: use 1 to {EventsMax}.");
-        using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        using var permit = call.Services.Searches.Take(call.Caller.BoundUser);
         var withInternal = call.Query<bool>("internal") != false;
         var filter = new EventFilter
         {
@@ -47,12 +47,12 @@ internal static class EventsApi
             Until = call.Query<DateTimeOffset>("until"),
             Limit = take + 1,
             MayDescribe = (resource, name) =>
-                (withInternal || !OwnNames.HasPrefix(name)) && call.Caller.Has(new Need(AccessOperation.Describe, resource, name)),
+                (withInternal || !InternalNames.HasPrefix(name)) && call.Caller.Has(new RequiredPermission(AccessOperation.Describe, resource, name)),
         };
         var events = await call.Admin.ReadEventsAsync(filter, ct: call.Ct);
         return new EventsView([.. events.Reverse().Take(take).Select(ViewOf)], events.Count > take, [.. EventKinds.All]);
     }
 
-    private static EventView ViewOf(CausalEvent told) => new(
-        told.Time, told.Kind, told.Sentence, told.Cause, told.Epoch, told.Group, told.Client, [.. told.Partitions.Select(each => each.Topic).Distinct().Take(TopicsMax)], [.. told.Nodes]);
+    private static EventView ViewOf(CausalEvent entry) => new(
+        entry.Time, entry.Kind, entry.Sentence, entry.Cause, entry.Epoch, entry.Group, entry.Client, [.. entry.Partitions.Select(each => each.Topic).Distinct().Take(TopicsMax)], [.. entry.Nodes]);
 }

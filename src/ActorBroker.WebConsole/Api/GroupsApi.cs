@@ -41,9 +41,9 @@ internal static class GroupsApi
     private const int ListedTrendPoints = 60;
 
     public static readonly Parameter[] ListQuery =
-        [.. Call.Paging, new("topic", "Only this topic's groups, with their lag on it."), new("sort", "lag, or name.")];
+        [.. ApiCall.Paging, new("topic", "Only this topic's groups, with their lag on it."), new("sort", "lag, or name.")];
 
-    public static async Task<Page<GroupRow>> ListAsync(Call call)
+    public static async Task<Page<GroupRow>> ListAsync(ApiCall call)
     {
         var (sample, isWanted, topic) = (await call.SampleAsync(), call.Filter(), call.Query("topic"));
         var byLag = call.Query("sort") is null or "lag";
@@ -51,18 +51,18 @@ internal static class GroupsApi
         return call.PageOf(rows.OrderByDescending(row => byLag ? row.Lag : 0).ThenBy(row => row.Name, StringComparer.Ordinal), row => WithTrend(call, sample, row, topic));
     }
 
-    public static async Task<GroupView> DescribeAsync(Call call)
+    public static async Task<GroupView> DescribeAsync(ApiCall call)
     {
         var (name, sample, isWanted) = (call["group"], await call.SampleAsync(), call.Filter());
-        var group = await FindAsync(call) ?? (sample.Positions.Contains(name) ? new GroupDescription(name, "Empty", "", "", []) : throw Refusal.NotFound("There is no such group."));
+        var group = await FindAsync(call) ?? (sample.Lags.Contains(name) ? new GroupDescription(name, "Empty", "", "", []) : throw Refusal.NotFound("There is no such group."));
         var members = group.Members.Select(member => member with { Partitions = member.Partitions.RemoveAll(each => !call.Caller.SeesTopic(each.Topic)) }).ToArray();
         var readers = members.SelectMany(member => member.Partitions, (member, partition) => (partition, member.MemberId)).DistinctBy(each => each.partition).ToDictionary();
-        var positions = PositionsOf(call, sample, name).ToDictionary(each => each.Partition, PartitionLag? (each) => each);
-        var partitions = positions.Keys.Union(readers.Keys).Where(each => isWanted(each.Topic)).OrderBy(each => each.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition);
+        var lags = LagsOf(call, sample, name).ToDictionary(each => each.Partition, PartitionLag? (each) => each);
+        var partitions = lags.Keys.Union(readers.Keys).Where(each => isWanted(each.Topic)).OrderBy(each => each.Topic, StringComparer.Ordinal).ThenBy(each => each.Partition);
         var (window, brief) = (call.Services.Sampler.Lags.Now(), call.Services.Sampler.Lags.Now(ListedTrendPoints));
         var isShare = group.ProtocolType == ShareGroupAdmin.ProtocolType;
         var starts = isShare ? await OffsetsApi.StartOffsetsAsync(call) : null;
-        var trend = new Series(window.Times, window.SumOrUnknown(positions.Keys.Select(each => (name, each))));
+        var trend = new Series(window.Times, window.SumOrUnknown(lags.Keys.Select(each => (name, each))));
         return new GroupView(
             RowOf(call, sample, name, topic: null) with { State = group.State, Trend = trend },
             group.ProtocolName,
@@ -73,18 +73,18 @@ internal static class GroupsApi
 
         GroupPartition Show(TopicPartition partition)
         {
-            var position = positions.GetValueOrDefault(partition);
-            var (lag, trend) = (position?.Lag, new Series(brief.Times, brief.SumOrUnknown((name, partition))));
-            var offset = starts?.GetValueOrDefault(partition)?.Offset.Value ?? position?.Offset;
-            return new(partition.Topic, partition.Partition, offset, sample.Led(partition)?.HighWatermark, lag,
-                readers.GetValueOrDefault(partition), trend, position?.IsStale == true);
+            var partitionLag = lags.GetValueOrDefault(partition);
+            var (lag, trend) = (partitionLag?.Lag, new Series(brief.Times, brief.SumOrUnknown((name, partition))));
+            var offset = starts?.GetValueOrDefault(partition)?.Offset.Value ?? partitionLag?.Offset;
+            return new(partition.Topic, partition.Partition, offset, sample.LeaderMetricsOf(partition)?.HighWatermark, lag,
+                readers.GetValueOrDefault(partition), trend, partitionLag?.IsStale == true);
         }
     }
 
-    public static Task DeleteAsync(Call call) => call.Admin.DeleteGroupAsync(call["group"], ct: call.Ct);
+    public static Task DeleteAsync(ApiCall call) => call.Admin.DeleteGroupAsync(call["group"], ct: call.Ct);
 
     /// <summary>The group that the path names, or null if it does not exist.</summary>
-    public static async Task<GroupDescription?> FindAsync(Call call)
+    public static async Task<GroupDescription?> FindAsync(ApiCall call)
     {
         try
         {
@@ -97,25 +97,25 @@ internal static class GroupsApi
     }
 
     /// <param name="topic">Limits the lag to this topic; null for all.</param>
-    public static IEnumerable<GroupRow> Rows(Call call, Sample sample, string? topic = null) =>
+    public static IEnumerable<GroupRow> Rows(ApiCall call, Sample sample, string? topic = null) =>
         sample.Groups.Where(call.Caller.SeesGroup).Select(name => RowOf(call, sample, name, topic));
 
-    public static GroupRow WithTrend(Call call, Sample sample, GroupRow row, string? topic = null)
+    public static GroupRow WithTrend(ApiCall call, Sample sample, GroupRow row, string? topic = null)
     {
         var window = call.Services.Sampler.Lags.Now(ListedTrendPoints);
-        var partitions = PositionsOf(call, sample, row.Name, topic).Select(each => (row.Name, each.Partition));
+        var partitions = LagsOf(call, sample, row.Name, topic).Select(each => (row.Name, each.Partition));
         return row with { Trend = new Series(window.Times, window.SumOrUnknown(partitions)) };
     }
 
-    private static IEnumerable<PartitionLag> PositionsOf(Call call, Sample sample, string group, string? topic = null) =>
-        sample.Positions[group].Where(each => (topic is null || each.Partition.Topic == topic) && call.Caller.SeesTopic(each.Partition.Topic));
+    private static IEnumerable<PartitionLag> LagsOf(ApiCall call, Sample sample, string group, string? topic = null) =>
+        sample.Lags[group].Where(each => (topic is null || each.Partition.Topic == topic) && call.Caller.SeesTopic(each.Partition.Topic));
 
-    private static GroupRow RowOf(Call call, Sample sample, string name, string? topic)
+    private static GroupRow RowOf(ApiCall call, Sample sample, string name, string? topic)
     {
-        PartitionLag[] positions = [.. PositionsOf(call, sample, name, topic)];
-        string[] topics = [.. positions.Select(each => each.Partition.Topic).Distinct().Order(StringComparer.Ordinal)];
-        var isKnown = positions.Length == 0 ? sample.KnowsAllGroups : positions.All(each => each.Lag is not null);
-        var (lag, isStale) = (isKnown ? positions.Sum(each => each.Lag) : null, !isKnown || positions.Any(each => each.IsStale));
+        PartitionLag[] lags = [.. LagsOf(call, sample, name, topic)];
+        string[] topics = [.. lags.Select(each => each.Partition.Topic).Distinct().Order(StringComparer.Ordinal)];
+        var isKnown = lags.Length == 0 ? sample.KnowsAllGroups : lags.All(each => each.Lag is not null);
+        var (lag, isStale) = (isKnown ? lags.Sum(each => each.Lag) : null, !isKnown || lags.Any(each => each.IsStale));
         return new GroupRow(name, sample.States.GetValueOrDefault(name), [.. topics.Take(NamedMax)], topics.Length, lag, isStale);
     }
 

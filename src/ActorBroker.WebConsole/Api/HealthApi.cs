@@ -20,7 +20,7 @@ internal static class HealthApi
     private const int PerCheckMax = 20;
     private static readonly char[] Separators = [' ', ',', ':', ';', '='];
 
-    public static async Task<HealthView> DescribeAsync(Call call)
+    public static async Task<HealthView> DescribeAsync(ApiCall call)
     {
         if (call.Services.Health.Latest() is not { } findings) return new(null, []);
         var sample = call.Caller.BoundUser is null ? null : await call.SampleAsync();
@@ -35,11 +35,11 @@ internal static class HealthApi
         new(finding.Severity, finding.Check, finding.Subject, finding.Text, finding.Remedy, finding.CommandLine([]));
 
     /// <summary>The checks run with the node's permissions. A subject must be visible as each kind of resource that has its name.</summary>
-    private static bool MaySee(Call call, Sample sample, Finding finding)
+    private static bool MaySee(ApiCall call, Sample sample, Finding finding)
     {
         var (caller, image, subject) = (call.Caller, call.Image, finding.Subject);
         var (isTopic, isGroup) =
-            (image.Topic(subject) is not null, sample.States.ContainsKey(subject) || sample.Positions.Contains(subject));
+            (image.Topic(subject) is not null, sample.States.ContainsKey(subject) || sample.Lags.Contains(subject));
         var named = finding.Text.Split(Separators).Concat(finding.Command).Append(subject).Where(image.Topics.ContainsKey);
         return named.All(caller.SeesTopic) && finding.Check switch
         {
@@ -47,7 +47,7 @@ internal static class HealthApi
             "object-lost" => isTopic && caller.SeesCluster,    // its text has the store's URL
             _ when finding.Check.StartsWith(ConnectorChecks.Prefix, StringComparison.Ordinal) =>
                 ConnectorsApi.WorkerGroups(call).All(group => ConnectorsApi.MayRead(call, new(call.Client, group))),
-            "long-transaction" => caller.Has(new Need(AccessOperation.Describe, ResourceKind.TransactionalId, subject)),
+            "long-transaction" => caller.Has(new RequiredPermission(AccessOperation.Describe, ResourceKind.TransactionalId, subject)),
 
             // Its text is an error message, which can name anything.
             Diagnosis.NotChecked => caller.SeesCluster && image.Topics.Keys.All(caller.SeesTopic) && sample.Groups.All(caller.SeesGroup),
@@ -56,6 +56,6 @@ internal static class HealthApi
             _ => isGroup ? SeesGroup() : isTopic,
         };
 
-        bool SeesGroup() => caller.SeesGroup(subject) && sample.Positions[subject].All(each => caller.SeesTopic(each.Partition.Topic));
+        bool SeesGroup() => caller.SeesGroup(subject) && sample.Lags[subject].All(each => caller.SeesTopic(each.Partition.Topic));
     }
 }

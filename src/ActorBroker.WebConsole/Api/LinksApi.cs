@@ -26,7 +26,7 @@ internal static class LinksApi
 {
     private const int OmissionsMax = 50;
 
-    public static async Task<LinkView[]> ListAsync(Call call)
+    public static async Task<LinkView[]> ListAsync(ApiCall call)
     {
         List<LinkView> links = [];
         foreach (var connector in (await ConnectorsApi.ListAsync(call)).Where(each => each.Kind == "link"))
@@ -42,7 +42,7 @@ internal static class LinksApi
         return [.. links];
     }
 
-    private static LinkView ViewOf(Call call, Sample sample, ConnectorView connector, IReadOnlyDictionary<string, string> status)
+    private static LinkView ViewOf(ApiCall call, Sample sample, ConnectorView connector, IReadOnlyDictionary<string, string> status)
     {
         var isWanted = call.Filter();
         var topics = status.Select(entry => TopicOf(call, sample, entry.Key, entry.Value)).OfType<LinkedTopic>().ToList();
@@ -57,7 +57,7 @@ internal static class LinksApi
             [.. omissions.Select(entry => $"{entry.Key} is {entry.Value}").Order(StringComparer.Ordinal).Take(OmissionsMax)]);
     }
 
-    private static LinkedTopic? TopicOf(Call call, Sample sample, string key, string value)
+    private static LinkedTopic? TopicOf(ApiCall call, Sample sample, string key, string value)
     {
         if (key.Split(' ') is not ["topic", var name] || !call.Caller.SeesTopic(name)
             || value.Split(' ', 3) is not [var state, var number, var detail]
@@ -67,7 +67,7 @@ internal static class LinksApi
         }
 
         var copied =
-            call.Image.Topic(name)?.Partitions.Aggregate((long?)0, (sum, each) => sum + sample.Led(new(name, each.Number))?.HighWatermark);
+            call.Image.Topic(name)?.Partitions.Aggregate((long?)0, (sum, each) => sum + sample.LeaderMetricsOf(new(name, each.Number))?.HighWatermark);
         return new(name, state.ToLowerInvariant(), lag > 0 || state is "Following" or "Promoted" ? lag : null, copied, detail);
     }
 }

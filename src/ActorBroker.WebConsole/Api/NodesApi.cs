@@ -41,7 +41,7 @@ internal sealed record NodeView(
     int? Connections,
     Rates? Rates)
 {
-    public static NodeView[] All(Call call, ClusterImage image, Sample sample)
+    public static NodeView[] All(ApiCall call, ClusterImage image, Sample sample)
     {
         PartitionImage[] partitions = [.. image.Topics.Values.SelectMany(topic => topic.Partitions)];
         NodeId[] usable = [.. image.Nodes.Values.Where(node => node.Status == NodeStatus.Online).Select(node => node.Id)];
@@ -49,22 +49,22 @@ internal sealed record NodeView(
 
         NodeView Of(NodeImage node)
         {
-            var (held, figures) = (Array.FindAll(partitions, each => each.Replicas.Contains(node.Id)), sample.Node(node.Id));
+            var (held, metrics) = (Array.FindAll(partitions, each => each.Replicas.Contains(node.Id)), sample.Node(node.Id));
             var left = !node.IsDrained ? 0 : held.Count(each => each.Leader == node.Id || usable.Any(other => !each.Replicas.Contains(other)));
             var state = !node.IsOnline ? NodeState.Offline
-                : sample.Silent.Contains(node.Id) ? NodeState.Silent
+                : sample.Unresponsive.Contains(node.Id) ? NodeState.Silent
                 : node.IsDrained ? (left > 0 ? NodeState.Draining : NodeState.Drained)
                 : node.IsLeaving ? NodeState.Leaving : NodeState.Online;
             var (isController, leaders) = (call.Services.Host.Node.Metadata.Leader == node.Id, held.Count(each => image.LeaderOf(each) == node.Id));
             return new NodeView(
                 node.Id.Value, $"{node.Host}:{node.Port}", string.IsNullOrEmpty(node.Rack) ? null : node.Rack, state, node.IsDrained, isController, leaders, held.Length, left,
-                figures?.Fenced ?? 0, figures?.Bytes, figures?.Figures.Disk, figures?.Figures.Connections, figures?.Rates);
+                metrics?.Fenced ?? 0, metrics?.Bytes, metrics?.Metrics.Disk, metrics?.Metrics.Connections, metrics?.Rates);
         }
     }
 }
 
 [SchemaName("MoveView")]
-internal sealed record MoveView(
+internal sealed record ReassignmentView(
     string Topic,
     int Partition,
     [property: Description("Absent if a replica is only added.")] int? From,
@@ -72,32 +72,32 @@ internal sealed record MoveView(
     [property: Description("As measured on the leader; absent if unknown.")] long? Bytes,
     long CopiedBytes);
 
-internal sealed record NodesView(NodeView[] Nodes, int MoveCount, [property: Description("May be truncated.")] MoveView[] Moves);
+internal sealed record NodesView(NodeView[] Nodes, int MoveCount, [property: Description("May be truncated.")] ReassignmentView[] Moves);
 
 internal sealed record Placement(string Topic, int PartitionCount,
     [property: Description("May be truncated.")] PartitionPlace[] Partitions);
 
 [SchemaName("DrainWish")]
-internal sealed record DrainWish(bool IsDrained);
+internal sealed record DrainRequest(bool IsDrained);
 
 [SchemaName("MoveWish")]
-internal sealed record MoveWish([property: Description("The preferred leader first.")] int[] Nodes);
+internal sealed record ReassignRequest([property: Description("The preferred leader first.")] int[] Nodes);
 
 /// <summary>Nodes and replica placement.</summary>
 internal static class NodesApi
 {
-    private const int MovesMax = 20;
+    private const int ReassignmentsMax = 20;
     private const int PlacesMax = 128;
 
-    public static async Task<NodesView> ListAsync(Call call)
+    public static async Task<NodesView> ListAsync(ApiCall call)
     {
         var (sample, image) = (await call.SampleAsync(), call.Image);
         var moves = image.Topics.Values.SelectMany(topic => topic.Partitions.Where(each => each.Move is not null), (topic, each) => (Topic: topic.Name, Partition: each))
             .Where(each => call.Caller.SeesTopic(each.Topic)).OrderBy(each => each.Partition.Move!.Number).ToList();
-        return new NodesView(NodeView.All(call, image, sample), moves.Count, [.. moves.Take(MovesMax).Select(each => ViewOf(each.Topic, each.Partition, sample))]);
+        return new NodesView(NodeView.All(call, image, sample), moves.Count, [.. moves.Take(ReassignmentsMax).Select(each => ViewOf(each.Topic, each.Partition, sample))]);
     }
 
-    public static Task<Page<Placement>> PlacementAsync(Call call)
+    public static Task<Page<Placement>> PlacementAsync(ApiCall call)
     {
         var (image, isWanted) = (call.Image, call.Filter());
         var topics = image.Topics.Values.Where(topic => isWanted(topic.Name) && call.Caller.SeesTopic(topic.Name));
@@ -106,29 +106,29 @@ internal static class NodesApi
             topic => new Placement(topic.Name, topic.Partitions.Length, [.. topic.Partitions.Take(PlacesMax).Select(each => PartitionPlace.Of(each, image))])));
     }
 
-    public static Task DrainAsync(Call call, DrainWish wish)
+    public static Task DrainAsync(ApiCall call, DrainRequest request)
     {
         var node = new NodeId(call.Number<int>("node"));
-        call.Details = wish.IsDrained ? "drain" : "use again";
-        return call.Image.Nodes.ContainsKey(node) ? call.Admin.DrainNodeAsync(node, wish.IsDrained, ct: call.Ct) : throw Refusal.NotFound($"There is no node {node}.");
+        call.Details = request.IsDrained ? "drain" : "use again";
+        return call.Image.Nodes.ContainsKey(node) ? call.Admin.DrainNodeAsync(node, request.IsDrained, ct: call.Ct) : throw Refusal.NotFound($"There is no node {node}.");
     }
 
-    public static Task MoveAsync(Call call, MoveWish wish)
+    public static Task ReassignAsync(ApiCall call, ReassignRequest request)
     {
-        call.Details = $"to {string.Join(", ", wish.Nodes)}";
-        return wish.Nodes.Length == 0 || wish.Nodes.Min() < 0
+        call.Details = $"to {string.Join(", ", request.Nodes)}";
+        return request.Nodes.Length == 0 || request.Nodes.Min() < 0
             ? throw Refusal.BadRequest("Name at least one target node for the partition.")
-            : call.Admin.ReassignPartitionsAsync([call.Partition()], [.. wish.Nodes.Select(node => new NodeId(node))], ct: call.Ct);
+            : call.Admin.ReassignPartitionsAsync([call.Partition()], [.. request.Nodes.Select(node => new NodeId(node))], ct: call.Ct);
     }
 
-    public static Task CancelMoveAsync(Call call) => call.Admin.CancelReassignmentsAsync([call.Partition()], ct: call.Ct);
+    public static Task CancelReassignmentAsync(ApiCall call) => call.Admin.CancelReassignmentsAsync([call.Partition()], ct: call.Ct);
 
-    private static MoveView ViewOf(string topic, PartitionImage partition, Sample sample)
+    private static ReassignmentView ViewOf(string topic, PartitionImage partition, Sample sample)
     {
         var (name, move) = (new TopicPartition(topic, partition.Number), partition.Move!);
-        var bytes = sample.Led(name)?.Bytes ?? 0;
+        var bytes = sample.LeaderMetricsOf(name)?.Bytes ?? 0;
         var copied = move.To == NodeId.None ? bytes : Math.Min(bytes, sample.BytesAt(name, move.To));
-        return new MoveView(
-            topic, partition.Number, PartitionPlace.NumberOf(move.From), PartitionPlace.NumberOf(move.To), sample.Led(name)?.Bytes, copied);
+        return new ReassignmentView(
+            topic, partition.Number, PartitionPlace.NumberOf(move.From), PartitionPlace.NumberOf(move.To), sample.LeaderMetricsOf(name)?.Bytes, copied);
     }
 }

@@ -51,9 +51,9 @@ internal static class OpenApi
         var placeholders = route.Parameters.ToDictionary(name => name, name => $"{{{name}}}");
         endpoint.WithName(route.Name).WithSummary(route.Summary).WithTags(route.Path.Split('/')[0])
             .WithDescription(route.IsPublic ? "Needs no authentication."
-                : route.Rights.Length == 0 ? "Results are filtered by the caller's permissions."
-                : $"Needs: {string.Join("; ", route.Rights.Select(right => right.NeedOf(placeholders)))}.")
-            .Produces(route.Answer is null ? 204 : 200, route.Answer, route.IsStreamed ? ApiJson.LinesType : null)
+                : route.Permissions.Length == 0 ? "Results are filtered by the caller's permissions."
+                : $"Needs: {string.Join("; ", route.Permissions.Select(right => right.NeedOf(placeholders)))}.")
+            .Produces(route.Response is null ? 204 : 200, route.Response, route.IsStreamed ? ApiJson.LinesType : null)
             .Produces<Problem>(400);
         if (route.Request is { } request) endpoint.Accepts(request, Json);
         endpoint.AddOpenApiOperationTransformer((operation, _, _) =>

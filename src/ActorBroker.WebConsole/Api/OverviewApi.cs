@@ -14,7 +14,7 @@ internal enum Severity
 
 /// <summary>A fault of the cluster, a node or partitions.</summary>
 [SchemaName("Trouble")]
-internal sealed record Trouble(Severity Severity, string Text,
+internal sealed record Fault(Severity Severity, string Text,
     [property: Description("The first few affected resources.")] string[] Topics)
 {
     [Description("The number of affected topics that are not listed.")]
@@ -22,7 +22,7 @@ internal sealed record Trouble(Severity Severity, string Text,
 }
 
 internal sealed record Overview(
-    [property: Description("Faults of nodes and partitions. The health route has the other checks.")] Trouble[] Troubles,
+    [property: Description("Faults of nodes and partitions. The health route has the other checks.")] Fault[] Troubles,
     int Topics,
     int Partitions,
     int Groups,
@@ -40,7 +40,7 @@ internal static class OverviewApi
     private const int NamedMax = 5;
     private const double DiskFreeShareMin = 0.1;
 
-    public static async Task<Overview> DescribeAsync(Call call)
+    public static async Task<Overview> DescribeAsync(ApiCall call)
     {
         var (sample, image, caller) = (await call.SampleAsync(), call.Image, call.Caller);
         TopicImage[] seen = [.. image.Topics.Values.Where(topic => caller.SeesTopic(topic.Name))];
@@ -48,18 +48,18 @@ internal static class OverviewApi
         TopicRow[] own = [.. rows.Where(row => !Sample.IsInternal(row.Name))];
         GroupRow[] groups = [.. GroupsApi.Rows(call, sample)];
         var nodes = caller.SeesCluster ? NodeView.All(call, image, sample) : null;
-        Trouble?[] troubles =
+        Fault?[] faults =
         [
             call.Services.Host.Node.Metadata.Leader == NodeId.None
-                ? new Trouble(Severity.Error, "There is no metadata leader, which needs a majority of the nodes. Nodes and partitions show their last known state.", [])
+                ? new Fault(Severity.Error, "There is no metadata leader, which needs a majority of the nodes. Nodes and partitions show their last known state.", [])
                 : null,
-            .. (nodes ?? []).SelectMany(TroublesOf),
+            .. (nodes ?? []).SelectMany(FaultsOf),
             Count(rows, row => row.Offline, Severity.Error, "offline: no leader serves producers and consumers"),
             Count(rows, row => row.UnderReplicated, Severity.Warning, "under-replicated: replicas are offline or lagging"),
-            sample.Trouble is { } why ? new Trouble(Severity.Warning, $"Rates, sizes and lags are incomplete. {(caller.SeesCluster ? why : "")}".Trim(), []) : null,
+            sample.Failure is { } why ? new Fault(Severity.Warning, $"Rates, sizes and lags are incomplete. {(caller.SeesCluster ? why : "")}".Trim(), []) : null,
         ];
         return new Overview(
-            [.. troubles.OfType<Trouble>().OrderByDescending(trouble => trouble.Severity)],
+            [.. faults.OfType<Fault>().OrderByDescending(fault => fault.Severity)],
             own.Length,
             own.Sum(row => row.Partitions),
             groups.Length,
@@ -74,7 +74,7 @@ internal static class OverviewApi
             sample.KnowsAllGroups);
     }
 
-    private static Trouble? Count(TopicRow[] rows, Func<TopicRow, int> count, Severity severity, string what)
+    private static Fault? Count(TopicRow[] rows, Func<TopicRow, int> count, Severity severity, string what)
     {
         var (sum, ofInternal) = (rows.Sum(count), rows.Where(row => Sample.IsInternal(row.Name)).Sum(count));
         var topics = rows.Where(row => count(row) > 0).Select(row => row.Name)
@@ -84,7 +84,7 @@ internal static class OverviewApi
         return sum == 0 ? null : new(severity, text, [.. topics.Take(NamedMax)]) { MoreTopics = Math.Max(0, topics.Count - NamedMax) };
     }
 
-    private static IEnumerable<Trouble> TroublesOf(NodeView node)
+    private static IEnumerable<Fault> FaultsOf(NodeView node)
     {
         if (node.State == NodeState.Offline) yield return new(Severity.Error, $"Node {node.Id} is offline.", []);
         if (node.State == NodeState.Silent) yield return new(Severity.Error, $"Node {node.Id} does not respond.", []);

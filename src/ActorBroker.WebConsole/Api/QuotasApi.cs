@@ -14,7 +14,7 @@ internal static class QuotasApi
 {
     private const int NameLengthMax = 1000;
 
-    public static async Task<Page<Quota>> ListAsync(Call call)
+    public static async Task<Page<Quota>> ListAsync(ApiCall call)
     {
         var isWanted = call.Filter();
         var quotas = (await call.Admin.ListQuotasAsync(ct: call.Ct)).Where(quota => isWanted(NameOf(quota.Client)));
@@ -23,7 +23,7 @@ internal static class QuotasApi
             quota.Limits.ToDictionary(limit => limit.Key, double? (limit) => limit.Value)));
     }
 
-    public static Task AlterAsync(Call call, Quota quota)
+    public static Task AlterAsync(ApiCall call, Quota quota)
     {
         if (quota.Entity.Count == 0) throw Refusal.BadRequest("Name a user, a client ID or an IP address.");
         if (quota.Entity.Values.Concat(quota.Entity.Keys).Concat(quota.Limits.Keys).Any(name => name?.Length > NameLengthMax))

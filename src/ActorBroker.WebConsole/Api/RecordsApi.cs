@@ -17,11 +17,11 @@ internal sealed record SearchLine(RecordView? Record = null, SearchProgress? Pro
 
 internal sealed record RawRecord([property: Description("In base64.")] byte[]? Key, [property: Description("In base64.")] byte[]? Value);
 
-internal sealed record NewHeader(string Name, GivenBytes? Value = null);
+internal sealed record NewHeader(string Name, BytesInput? Value = null);
 
 internal sealed record NewRecord(
-    GivenBytes? Key = null,
-    [property: Description("Omit for a tombstone.")] GivenBytes? Value = null,
+    BytesInput? Key = null,
+    [property: Description("Omit for a tombstone.")] BytesInput? Value = null,
     NewHeader[]? Headers = null,
     [property: Description("Omit to partition by key.")] int? Partition = null);
 
@@ -40,9 +40,9 @@ internal static class RecordsApi
 
     public static readonly Parameter[] ReadQuery = [new("keyDecoder", $"{Decoders}."), new("valueDecoder", $"{Decoders}.")];
 
-    public static async IAsyncEnumerable<SearchLine> SearchAsync(Call call, SearchQuery query)
+    public static async IAsyncEnumerable<SearchLine> SearchAsync(ApiCall call, SearchQuery query)
     {
-        using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        using var permit = call.Services.Searches.Take(call.Caller.BoundUser);
         var search = await RecordSearch.BeginAsync(call, call.Topic(), query, ShownMax);
         var viewer = new RecordViewer(call, query.IsExport ? RecordViewer.ExportedBytesMax : RecordViewer.ListedBytesMax)
         {
@@ -58,7 +58,7 @@ internal static class RecordsApi
         yield return new SearchLine(End: search.End);
     }
 
-    public static async Task<RecordView> ReadAsync(Call call)
+    public static async Task<RecordView> ReadAsync(ApiCall call)
     {
         var viewer =
             new RecordViewer(call, RecordViewer.WholeBytesMax) { KeyDecoder = Of("keyDecoder"), ValueDecoder = Of("valueDecoder") };
@@ -70,13 +70,13 @@ internal static class RecordsApi
                 : throw Refusal.BadRequest($"{name} is one of {Decoders}.");
     }
 
-    public static async Task<RawRecord> DownloadAsync(Call call)
+    public static async Task<RawRecord> DownloadAsync(ApiCall call)
     {
         var record = await FindAsync(call);
         return new(record.Key, record.Value);
     }
 
-    public static async Task<RecordPlace> ProduceAsync(Call call, NewRecord given)
+    public static async Task<RecordPlace> ProduceAsync(ApiCall call, NewRecord given)
     {
         var topic = Writable(call, call.Topic());
         if (given.Partition is { } number && topic.Partition(number) is null)
@@ -84,7 +84,7 @@ internal static class RecordsApi
             throw Refusal.BadRequest($"Topic {topic.Name} has no partition {number}. Use 0 to {topic.Partitions.Length - 1}, or name none.");
         }
 
-        var (key, value) = (await GivenBytes.EncodeAsync(call, given.Key), await GivenBytes.EncodeAsync(call, given.Value));
+        var (key, value) = (await BytesInput.EncodeAsync(call, given.Key), await BytesInput.EncodeAsync(call, given.Value));
         var record = new ProducerRecord<byte[], byte[]>(topic.Name, key, value)
         {
             Partition = given.Partition,
@@ -96,11 +96,11 @@ internal static class RecordsApi
     }
 
     /// <summary>Repartitions the records by key. Progress is reported only once all earlier records are acknowledged.</summary>
-    public static async IAsyncEnumerable<SearchLine> CopyAsync(Call call, SearchQuery query)
+    public static async IAsyncEnumerable<SearchLine> CopyAsync(ApiCall call, SearchQuery query)
     {
         var (source, target) = (call.Topic(), Writable(call, call.Topic("target")));
         if (source.Name == target.Name) throw Refusal.BadRequest("Records are copied to another topic than their own.");
-        using var turn = call.Services.Searches.Take(call.Caller.BoundUser);
+        using var permit = call.Services.Searches.Take(call.Caller.BoundUser);
         var search = await RecordSearch.BeginAsync(call, source, query with { Order = SearchOrder.Oldest }, CopiedMax);
         var (sent, bytes) = (new List<Task>(), 0L);
         await foreach (var record in search.RunAsync(call.Ct))
@@ -129,22 +129,22 @@ internal static class RecordsApi
 
     /// <summary>Makes the broker's further checks of a producer. The broker would apply them to the node's client, which has every permission.</summary>
     /// <exception cref="Refusal">The caller may not write to the topic.</exception>
-    public static TopicImage Writable(Call call, TopicImage topic)
+    public static TopicImage Writable(ApiCall call, TopicImage topic)
     {
         if (TopicNames.IsInternal(topic.Name) || ReservedNames.Has(ResourceKind.Topic, topic.Name))
         {
             throw new Refusal(StatusCodes.Status409Conflict, $"Topic {topic.Name} is an internal topic, and accepts no records from the console.");
         }
 
-        if (RetryPartner.Of(topic.Name, call.Image) is { } letters)
+        if (RetryPartner.Of(topic.Name, call.Image) is { } deadLetters)
         {
-            call.Demand(new Need(AccessOperation.Write, ResourceKind.Topic, letters));
+            call.Demand(new RequiredPermission(AccessOperation.Write, ResourceKind.Topic, deadLetters));
         }
 
         return topic;
     }
 
-    private static async Task<StoredRecord> FindAsync(Call call)
+    private static async Task<StoredRecord> FindAsync(ApiCall call)
     {
         var (partition, offset) = (call.Partition(), call.Number<long>("offset"));
         return offset >= 0 && await StoredRecord.ReadAsync(call.Admin, partition, offset, call.Ct) is { } record

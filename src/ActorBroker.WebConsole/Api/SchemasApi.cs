@@ -33,14 +33,14 @@ internal static class SchemasApi
 {
     public static readonly Parameter[] ListQuery =
     [
-        .. Call.Paging,
+        .. ApiCall.Paging,
         new("topic", "Only this topic's key and value subjects."),
         new("id", "Only the versions with this schema ID, instead of the latest ones.", "integer"),
     ];
 
     public static readonly Parameter[] Query = [new("version", "The latest by default.", "integer")];
 
-    public static async Task<Page<SubjectRow>> ListAsync(Call call)
+    public static async Task<Page<SubjectRow>> ListAsync(ApiCall call)
     {
         // The first request to the registry would create its topic.
         if (call.Image.Topic(SchemaRegistry.Topic) is null) return new(0, 0, []);
@@ -60,7 +60,7 @@ internal static class SchemasApi
         return new(page.Total, page.Skip, rows);
     }
 
-    public static async Task<SubjectView> DescribeAsync(Call call)
+    public static async Task<SubjectView> DescribeAsync(ApiCall call)
     {
         var subject = SubjectOf(call, AccessOperation.Describe);
         if (call.Image.Topic(SchemaRegistry.Topic) is null) throw Refusal.NotFound("No schema is registered yet.");
@@ -72,14 +72,14 @@ internal static class SchemasApi
             call.Caller.MayWrite(TopicOf(subject)));
     }
 
-    public static async Task<CompatibilityView> CheckAsync(Call call, NewSchema schema)
+    public static async Task<CompatibilityView> CheckAsync(ApiCall call, NewSchema schema)
     {
         var verdict =
             await SendAsync<Verdict>(call, ["compatibility", "subjects", SubjectOf(call, AccessOperation.Describe), "versions"], schema);
         return new(verdict.IsCompatible, verdict.Messages);
     }
 
-    public static async Task<SchemaVersionView> RegisterAsync(Call call, NewSchema schema)
+    public static async Task<SchemaVersionView> RegisterAsync(ApiCall call, NewSchema schema)
     {
         var registered = await SendAsync<SchemaVersionView>(call, ["subjects", SubjectOf(call, AccessOperation.Write), "versions"], schema);
         call.Details = $"version {registered.Version}, schema {registered.Id}";
@@ -89,13 +89,13 @@ internal static class SchemasApi
     private static string TopicOf(string subject) =>
         subject.LastIndexOf('-') is >= 0 and var at && subject[at..] is "-key" or "-value" ? subject[..at] : subject;
 
-    private static string SubjectOf(Call call, AccessOperation operation)
+    private static string SubjectOf(ApiCall call, AccessOperation operation)
     {
-        call.Demand(new Need(operation, ResourceKind.Topic, TopicOf(call["subject"])));
+        call.Demand(new RequiredPermission(operation, ResourceKind.Topic, TopicOf(call["subject"])));
         return call["subject"];
     }
 
-    private static async Task<T> SendAsync<T>(Call call, string[] path, NewSchema? body = null)
+    private static async Task<T> SendAsync<T>(ApiCall call, string[] path, NewSchema? body = null)
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(body, ApiJson.Options);
         var request =

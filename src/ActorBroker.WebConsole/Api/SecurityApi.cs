@@ -33,7 +33,7 @@ internal static class SecurityApi
 {
     private const int AclsAtOnceMax = 100;
 
-    public static async Task<Page<UserRow>> ListUsersAsync(Call call)
+    public static async Task<Page<UserRow>> ListUsersAsync(ApiCall call)
     {
         var users = await call.Admin.ListUsersAsync(ct: call.Ct);
         var superUsers = AccessOf(call).SuperUsers.Select(NameOf).ToHashSet();
@@ -42,14 +42,14 @@ internal static class SecurityApi
             name => new UserRow(name, users.GetValueOrDefault(name) ?? [], superUsers.Contains(name)));
     }
 
-    public static Task SetPasswordAsync(Call call, NewPassword given) =>
+    public static Task SetPasswordAsync(ApiCall call, NewPassword given) =>
         given.Password.Length == 0 ? throw Refusal.BadRequest("The password is empty.")
         : NameOf(call["user"]) != call["user"] ? throw Refusal.BadRequest($"Give the user's name without {AccessRule.UserPrefix}")
         : call.Admin.SetPasswordAsync(call["user"], given.Password, ct: call.Ct);
 
-    public static Task DeleteUserAsync(Call call) => call.Admin.RemoveUserAsync(call["user"], ct: call.Ct);
+    public static Task DeleteUserAsync(ApiCall call) => call.Admin.RemoveUserAsync(call["user"], ct: call.Ct);
 
-    public static async Task<AclsView> ListAclsAsync(Call call)
+    public static async Task<AclsView> ListAclsAsync(ApiCall call)
     {
         var (access, isWanted) = (AccessOf(call), call.Filter());
         var rules = (await call.Admin.ListAclsAsync(ct: call.Ct)).Where(rule => isWanted(rule.Principal) || isWanted(rule.Name))
@@ -59,13 +59,13 @@ internal static class SecurityApi
             new(rule.Principal, $"{rule.Resource}", rule.Name, $"{rule.Operation}", rule.IsPrefix, rule.IsAllowed, rule.Host),
             (access with { IsOn = true }).WhyIneffective(rule) ?? WarningAbout(rule.Principal))));
 
-        string? WarningAbout(string principal) => NameOf(principal) is AccessRule.Everything or ClientRights.Anonymous
+        string? WarningAbout(string principal) => NameOf(principal) is AccessRule.Everything or ClientPermissions.Anonymous
             || call.Image.Users.ContainsKey(NameOf(principal)) || access.SuperUsers.Contains(principal)
             ? null
             : "no such SCRAM user: it matches only a certificate or token of that name";
     }
 
-    public static Task CreateAclsAsync(Call call, Acl[] acls)
+    public static Task CreateAclsAsync(ApiCall call, Acl[] acls)
     {
         var rules = RulesOf(call, acls);
         return rules.Select(rule => rule.FindProblem() ?? WildcardIn(rule)).OfType<string>().FirstOrDefault() is { } problem
@@ -77,17 +77,17 @@ internal static class SecurityApi
             : null;
     }
 
-    public static async Task DeleteAclsAsync(Call call, Acl[] acls)
+    public static async Task DeleteAclsAsync(ApiCall call, Acl[] acls)
     {
         if (await call.Admin.DeleteAclsAsync(RulesOf(call, acls), ct: call.Ct) == 0) throw Refusal.NotFound("There is no such ACL.");
     }
 
-    private static AccessSettings AccessOf(Call call) => call.Services.Host.Node.Clients.Access;
+    private static AccessSettings AccessOf(ApiCall call) => call.Services.Host.Node.Clients.Access;
 
     private static string NameOf(string principal) =>
         principal.StartsWith(AccessRule.UserPrefix, StringComparison.Ordinal) ? principal[AccessRule.UserPrefix.Length..] : principal;
 
-    private static AccessRule[] RulesOf(Call call, Acl[] acls)
+    private static AccessRule[] RulesOf(ApiCall call, Acl[] acls)
     {
         if (acls.Length is 0 or > AclsAtOnceMax || acls.Contains(null)) throw Refusal.BadRequest($"Give 1 to {AclsAtOnceMax} ACLs.");
         var rules = Array.ConvertAll(acls, RuleOf);

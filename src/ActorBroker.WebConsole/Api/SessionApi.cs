@@ -6,7 +6,7 @@ using ActorBroker.WebConsole.Http;
 namespace ActorBroker.WebConsole.Api;
 
 [SchemaName("Login")]
-internal sealed record Login(string User, string Password)
+internal sealed record Credentials(string User, string Password)
 {
     /// <summary>Without the password.</summary>
     public override string ToString() => User;
@@ -22,19 +22,19 @@ internal sealed record SessionView(
 /// <summary>Starts and ends console sessions.</summary>
 internal static class SessionApi
 {
-    public static Task<SessionView> DescribeAsync(Call call) => Task.FromResult(ViewOf(call, call.Caller));
+    public static Task<SessionView> DescribeAsync(ApiCall call) => Task.FromResult(ViewOf(call, call.Caller));
 
-    public static Task<SessionView> LogInAsync(Call call, Login login) =>
-        Task.FromResult(ViewOf(call, call.Services.Logins.LogIn(call.Context, call.Caller.Address, login.User, login.Password)));
+    public static Task<SessionView> LogInAsync(ApiCall call, Credentials credentials) =>
+        Task.FromResult(ViewOf(call, call.Services.Sessions.LogIn(call.Context, call.Caller.Address, credentials.User, credentials.Password)));
 
-    public static Task LogOutAsync(Call call)
+    public static Task LogOutAsync(ApiCall call)
     {
-        call.Services.Logins.LogOut(call.Context);
+        call.Services.Sessions.LogOut(call.Context);
         return Task.CompletedTask;
     }
 
-    private static SessionView ViewOf(Call call, HttpCaller caller) => new(
-        caller.User == ClientRights.Anonymous ? null : caller.User,
+    private static SessionView ViewOf(ApiCall call, HttpCaller caller) => new(
+        caller.User == ClientPermissions.Anonymous ? null : caller.User,
         call.Services.Host.Node.NodeId,
         OpenApi.Version,
         caller.OperationsOn(ResourceKind.Cluster, AccessRule.ClusterName),

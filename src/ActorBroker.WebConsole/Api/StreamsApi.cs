@@ -35,21 +35,21 @@ internal static class StreamsApi
     private static readonly JsonSerializerOptions Reading = new(JsonSerializerDefaults.Web) { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
 
     /// <summary>A topology's consumer group has the topology's name.</summary>
-    public static async Task<Page<StreamRow>> ListAsync(Call call)
+    public static async Task<Page<StreamRow>> ListAsync(ApiCall call)
     {
         var (sample, isWanted) = (await call.SampleAsync(), call.Filter());
-        var groups = sample.Groups.Where(name => isWanted(name) && call.Image.Topic(name + OwnNames.MembersSuffix) is not null && call.Caller.MayRead(name + OwnNames.MembersSuffix));
+        var groups = sample.Groups.Where(name => isWanted(name) && call.Image.Topic(name + InternalNames.MembersSuffix) is not null && call.Caller.MayRead(name + InternalNames.MembersSuffix));
         var page = call.PageOf(groups.Order(StringComparer.Ordinal), name => name);
         List<StreamRow> rows = [];
         foreach (var name in page.Items) rows.Add((await DescribeAsync(call, name)).Stream);
         return new(page.Total, page.Skip, rows);
     }
 
-    public static Task<StreamView> DescribeAsync(Call call) => DescribeAsync(call, call["name"]);
+    public static Task<StreamView> DescribeAsync(ApiCall call) => DescribeAsync(call, call["name"]);
 
-    private static async Task<StreamView> DescribeAsync(Call call, string name)
+    private static async Task<StreamView> DescribeAsync(ApiCall call, string name)
     {
-        var topic = call.Image.Topic(name + OwnNames.MembersSuffix) ?? throw Refusal.NotFound("There is no such topology: none has run in this cluster.");
+        var topic = call.Image.Topic(name + InternalNames.MembersSuffix) ?? throw Refusal.NotFound("There is no such topology: none has run in this cluster.");
         var (newest, alive) = await ReadAsync(call, topic);
         StreamMember[] members = [.. alive.OrderBy(each => each.Member, StringComparer.Ordinal).Select(each => new StreamMember(
             each.Member, each.Address, each.Partitions.Length, SumOf(each.Partitions.Select(partition => partition.Lag)), each.ReadRate,
@@ -73,17 +73,17 @@ internal static class StreamsApi
     }
 
     /// <returns>The newest report, from which even a stopped topology is drawn, and the last report of each live member.</returns>
-    private static async Task<(Report? Newest, List<Report> Alive)> ReadAsync(Call call, TopicImage topic)
+    private static async Task<(Report? Newest, List<Report> Alive)> ReadAsync(ApiCall call, TopicImage topic)
     {
         var host = call.Services.Host;
         var sinceMs = (host.Clock.GetUtcNow() - SilenceMax).ToUnixTimeMilliseconds();
         var search = await RecordSearch.BeginAsync(call, topic, new SearchQuery { Limit = ReportsMax }, ReportsMax);
-        var (newest, alive, heard) = (default(Report), new List<Report>(), new HashSet<string>());
+        var (newest, alive, seen) = (default(Report), new List<Report>(), new HashSet<string>());
         await foreach (var record in search.RunAsync(call.Ct))
         {
             if (record is null) continue;
             if (record.TimestampMs < sinceMs && newest is not null) break;
-            var isLast = heard.Add(Convert.ToBase64String(record.Key ?? []));
+            var isLast = seen.Add(Convert.ToBase64String(record.Key ?? []));
             if ((isLast || newest is null) && Parse(record.Value) is { } report)
             {
                 newest ??= report;

@@ -23,14 +23,14 @@ internal sealed record TableView(
 /// <summary>A topic's Iceberg table, by the status and offsets of the connector that writes it.</summary>
 internal static class TablesApi
 {
-    public static async Task<TableView> DescribeAsync(Call call)
+    public static async Task<TableView> DescribeAsync(ApiCall call)
     {
         var topic = call.Topic();
         var (name, isEnabled) = (TableNames.ConnectorOf(topic.Name, topic.Id), TopicsApi.SettingsOf(call, topic).Table.IsEnabled);
         foreach (var catalog in ConnectorsApi.WorkerGroups(call).Select(workers => new ConnectorCatalog(call.Client, workers)))
         {
             if ((await catalog.ListAsync(ct: call.Ct)).GetValueOrDefault(name) is not { Kind: TableNames.Kind } writer) continue;
-            var deadLetters = name + OwnNames.DeadLettersSuffix;
+            var deadLetters = name + InternalNames.DeadLettersSuffix;
             return new(
                 isEnabled,
                 ConnectorsApi.StatusOf(call, writer, await catalog.ReadStatusesAsync(call.Ct)),

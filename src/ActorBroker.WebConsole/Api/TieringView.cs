@@ -22,17 +22,17 @@ internal sealed record TieringView(
     [property: Description("One for each leader that cannot update the object store.")] string[] Problems)
 {
     /// <returns>Null if the topic is not tiered.</returns>
-    public static TieringView? Of(Call call, TopicImage topic, Sample sample)
+    public static TieringView? Of(ApiCall call, TopicImage topic, Sample sample)
     {
         var settings = TopicsApi.SettingsOf(call, topic).Tiering;
         if (!settings.IsEnabled || Topics.TopicNames.IsInternal(topic.Name)) return null;
-        var all = topic.Partitions.Select(each => UploadView.Of(sample.Led(new(topic.Name, each.Number)))).OfType<UploadView>().ToList();
+        var all = topic.Partitions.Select(each => UploadView.Of(sample.LeaderMetricsOf(new(topic.Name, each.Number)))).OfType<UploadView>().ToList();
         var total = all.Count < topic.Partitions.Length
             ? null
             : new UploadView(all.Sum(each => each.RemoteBytes), all.Sum(each => each.PendingBytes), all.Max(each => each.LagMs));
         var problems =
             from leader in topic.Partitions.Select(call.Image.LeaderOf).Distinct()
-            let problem = sample.Node(leader)?.Figures.ObjectStoreProblem
+            let problem = sample.Node(leader)?.Metrics.ObjectStoreProblem
             where problem is not null
             select $"Node {leader} cannot update the object store{(call.Caller.SeesCluster ? $": {problem}" : ".")}";
         return new(total, !settings.Uploads, [.. problems]);

@@ -41,7 +41,7 @@ internal sealed record RateHistory(
     float?[] RecordsIn, float?[] BytesIn, float?[] RecordsOut, float?[] BytesOut)
 {
     /// <summary>The sum over these topics.</summary>
-    public static RateHistory Of(Call call, string[] topics)
+    public static RateHistory Of(ApiCall call, string[] topics)
     {
         var window = call.Services.Sampler.Rates.Now();
         return new(window.Times, Sum(Measure.RecordsIn), Sum(Measure.BytesIn), Sum(Measure.RecordsOut), Sum(Measure.BytesOut));

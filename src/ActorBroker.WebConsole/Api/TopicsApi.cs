@@ -9,16 +9,16 @@ namespace ActorBroker.WebConsole.Api;
 /// <summary>Topics, their partitions and their settings.</summary>
 internal static class TopicsApi
 {
-    private static readonly TimeSpan OffsetsPatience = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan OffsetsTimeout = TimeSpan.FromSeconds(4);
 
     public static readonly Parameter[] ListQuery =
     [
-        .. Call.Paging,
+        .. ApiCall.Paging,
         new("sort", "name, or the largest first: partitions, size, in, out."),
         new("internal", "Include internal topics.", "boolean"),
     ];
 
-    public static async Task<Page<TopicRow>> ListAsync(Call call)
+    public static async Task<Page<TopicRow>> ListAsync(ApiCall call)
     {
         var (sample, image, isWanted, withInternal) = (await call.SampleAsync(), call.Image, call.Filter(), call.Query<bool>("internal") == true);
         Func<Cluster.TopicImage, double?> weight = call.Query("sort") switch
@@ -35,7 +35,7 @@ internal static class TopicsApi
         return new(page.Total, page.Skip, await RowsAsync(call, sample, page.Items));
     }
 
-    public static async Task<TopicView> DescribeAsync(Call call)
+    public static async Task<TopicView> DescribeAsync(ApiCall call)
     {
         var (topic, sample) = (call.Topic(), await call.SampleAsync());
         var rows = await RowsAsync(call, sample, [topic]);
@@ -44,7 +44,7 @@ internal static class TopicsApi
             TieringView.Of(call, topic, sample));
     }
 
-    public static async Task<Page<PartitionView>> PartitionsAsync(Call call)
+    public static async Task<Page<PartitionView>> PartitionsAsync(ApiCall call)
     {
         var (topic, sample, image) = (call.Topic(), await call.SampleAsync(), call.Image);
         var page = call.PageOf(topic.Partitions, partition => (Name: new TopicPartition(topic.Name, partition.Number), Image: partition));
@@ -53,46 +53,46 @@ internal static class TopicsApi
             PartitionPlace.Of(each.Image, image),
             each.Image.Epoch.Value,
             starts?.GetValueOrDefault(each.Name)?.Offset.Value,
-            sample.Led(each.Name)?.HighWatermark,
-            sample.Led(each.Name)?.Bytes,
-            UploadView.Of(sample.Led(each.Name))))]);
+            sample.LeaderMetricsOf(each.Name)?.HighWatermark,
+            sample.LeaderMetricsOf(each.Name)?.Bytes,
+            UploadView.Of(sample.LeaderMetricsOf(each.Name))))]);
     }
 
-    public static async Task<SettingView[]> SettingsAsync(Call call) =>
+    public static async Task<SettingView[]> SettingsAsync(ApiCall call) =>
     [
         .. from entry in await call.Admin.DescribeConfigsAsync(call.Topic().Name, ct: call.Ct)
            let setting = TopicSetting.All.GetValueOrDefault(entry.Name)
            select new SettingView(entry.Name, entry.Value, entry.Source, setting?.Documentation, setting?.IsIdle == true),
     ];
 
-    public static async Task CreateAsync(Call call, TopicToCreate wanted)
+    public static async Task CreateAsync(ApiCall call, TopicToCreate wanted)
     {
         var name = call["topic"];
         if (TopicNames.Validate(name) is { } problem) throw Refusal.BadRequest($"It is not created: {problem}.");
-        call.Details = Told(wanted.Settings ?? []);
+        call.Details = Format(wanted.Settings ?? []);
         await call.Admin.CreateTopicAsync(new NewTopic(name, wanted.Partitions ?? -1, wanted.Replicas ?? -1, wanted.Settings), ct: call.Ct);
         await call.Services.Host.Node.AwaitTopicAsync(name, call.Ct);    // the topic's page loads next, from this node
     }
 
-    public static Task DeleteAsync(Call call) => call.Admin.DeleteTopicAsync(call.Topic().Name, ct: call.Ct);
+    public static Task DeleteAsync(ApiCall call) => call.Admin.DeleteTopicAsync(call.Topic().Name, ct: call.Ct);
 
-    public static Task AddPartitionsAsync(Call call, PartitionCount count)
+    public static Task AddPartitionsAsync(ApiCall call, PartitionCount count)
     {
         call.Details = Words.Count(count.Total, "partition");
         return call.Admin.AddPartitionsAsync(call.Topic().Name, count.Total, ct: call.Ct);
     }
 
-    public static Task ChangeAsync(Call call, Dictionary<string, string?> settings)
+    public static Task ChangeAsync(ApiCall call, Dictionary<string, string?> settings)
     {
-        call.Details = Told(settings!);
+        call.Details = Format(settings!);
         var set = settings.Where(each => each.Value is not null).ToDictionary(each => each.Key, each => each.Value!);
         return call.Admin.AlterConfigsAsync(call.Topic().Name, set, [.. settings.Keys.Except(set.Keys)], ct: call.Ct);
     }
 
-    public static TopicSettings SettingsOf(Call call, Cluster.TopicImage topic) =>
+    public static TopicSettings SettingsOf(ApiCall call, Cluster.TopicImage topic) =>
         call.Services.Host.Node.Settings.TopicDefaults.With(call.Image.ConfigsOf(topic));
 
-    private static async Task<TopicRow[]> RowsAsync(Call call, Sample sample, IReadOnlyList<Cluster.TopicImage> topics)
+    private static async Task<TopicRow[]> RowsAsync(ApiCall call, Sample sample, IReadOnlyList<Cluster.TopicImage> topics)
     {
         var image = call.Image;
         var starts = await StartsAsync(call, sample, topics.SelectMany(PartitionsOf));
@@ -106,7 +106,7 @@ internal static class TopicsApi
         ];
 
         long? RecordsIn(TopicPartition partition) =>
-            sample.Led(partition)?.HighWatermark - starts?.GetValueOrDefault(partition)?.Offset.Value is { } span
+            sample.LeaderMetricsOf(partition)?.HighWatermark - starts?.GetValueOrDefault(partition)?.Offset.Value is { } span
                 ? Math.Max(0, span)
                 : null;
 
@@ -116,9 +116,9 @@ internal static class TopicsApi
 
     /// <summary>Queries only leaders that have just reported, so that a failed node does not delay the page.</summary>
     private static Task<IReadOnlyDictionary<TopicPartition, FoundOffset>?> StartsAsync(
-        Call call, Sample sample, IEnumerable<TopicPartition> partitions) => call.Admin
-            .OffsetsAsync([.. partitions.Where(each => sample.Led(each) is not null)], OffsetSpec.Earliest, OffsetsPatience, call.Ct)
-            .OrNothingAsync();
+        ApiCall call, Sample sample, IEnumerable<TopicPartition> partitions) => call.Admin
+            .OffsetsAsync([.. partitions.Where(each => sample.LeaderMetricsOf(each) is not null)], OffsetSpec.Earliest, OffsetsTimeout, call.Ct)
+            .OrNullAsync();
 
-    private static string Told(Dictionary<string, string> settings) => string.Join(", ", settings.Select(each => $"{each.Key}={each.Value ?? "(default)"}"));
+    private static string Format(Dictionary<string, string> settings) => string.Join(", ", settings.Select(each => $"{each.Key}={each.Value ?? "(default)"}"));
 }

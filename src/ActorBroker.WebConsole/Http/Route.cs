@@ -9,17 +9,17 @@ namespace ActorBroker.WebConsole.Http;
 /// <summary>A permission that a route requires.</summary>
 /// <param name="Of">The path parameter that names the resource; null for the cluster.</param>
 /// <param name="Form">The format of the resource's name, with <c>{0}</c> for the parameter.</param>
-internal sealed record Right(AccessOperation Operation, ResourceKind Resource, string? Of = null, string Form = "{0}", bool OrOnCluster = false)
+internal sealed record RoutePermission(AccessOperation Operation, ResourceKind Resource, string? Of = null, string Form = "{0}", bool OrOnCluster = false)
 {
-    public Need NeedOf(IReadOnlyDictionary<string, string> names) =>
-        Of is null ? Need.OnCluster(Operation) : new Need(Operation, Resource, Form.Replace("{0}", names[Of], StringComparison.Ordinal), OrOnCluster);
+    public RequiredPermission NeedOf(IReadOnlyDictionary<string, string> names) =>
+        Of is null ? RequiredPermission.OnCluster(Operation) : new RequiredPermission(Operation, Resource, Form.Replace("{0}", names[Of], StringComparison.Ordinal), OrOnCluster);
 }
 
 /// <summary>One operation of the JSON API. Authorization, auditing and the OpenAPI document are all derived from it.</summary>
 /// <param name="Name">The name in the audit log, and OpenAPI's operationId.</param>
 /// <param name="Path">Relative to the API's root; <c>{name}</c> matches one segment.</param>
-/// <param name="Rights">All are required. Without any, every authenticated caller is served, and the response is filtered by permissions.</param>
-internal sealed record Route(string Name, string Method, string Path, string Summary, params Right[] Rights)
+/// <param name="Permissions">All are required. Without any, every authenticated caller is served, and the response is filtered by permissions.</param>
+internal sealed record Route(string Name, string Method, string Path, string Summary, params RoutePermission[] Permissions)
 {
     /// <summary>The operation changes something, and is written to the audit log.</summary>
     public bool IsChange { get; private init; }
@@ -34,34 +34,34 @@ internal sealed record Route(string Name, string Method, string Path, string Sum
     public Type? Request { get; private init; }
 
     /// <summary>The type of the response body, or null for status 204.</summary>
-    public Type? Answer { get; private init; }
+    public Type? Response { get; private init; }
 
-    /// <summary>The response is a stream of lines, each of the type <see cref="Answer"/>.</summary>
+    /// <summary>The response is a stream of lines, each of the type <see cref="Response"/>.</summary>
     public bool IsStreamed { get; private init; }
 
-    public Func<Call, Task> AnswerAsync { get; private init; } = null!;
+    public Func<ApiCall, Task> HandleAsync { get; private init; } = null!;
 
-    public Route Tells<T>(Func<Call, Task<T>> tell) => this with { Answer = typeof(T), AnswerAsync = async call => await call.SendAsync(await tell(call)) };
+    public Route Returns<T>(Func<ApiCall, Task<T>> handle) => this with { Response = typeof(T), HandleAsync = async call => await call.SendAsync(await handle(call)) };
 
-    public Route Tells<TBody, T>(Func<Call, TBody, Task<T>> tell) => Tells(async call => await tell(call, await call.BodyAsync<TBody>())) with { Request = typeof(TBody) };
+    public Route Returns<TBody, T>(Func<ApiCall, TBody, Task<T>> handle) => Returns(async call => await handle(call, await call.BodyAsync<TBody>())) with { Request = typeof(TBody) };
 
-    public Route Does(Func<Call, Task> act) => this with
+    public Route Does(Func<ApiCall, Task> act) => this with
     {
-        AnswerAsync = async call =>
+        HandleAsync = async call =>
         {
             await act(call);
             call.Context.Response.StatusCode = StatusCodes.Status204NoContent;
         },
     };
 
-    public Route Does<TBody>(Func<Call, TBody, Task> act) => Does(async call => await act(call, await call.BodyAsync<TBody>())) with { Request = typeof(TBody) };
+    public Route Does<TBody>(Func<ApiCall, TBody, Task> act) => Does(async call => await act(call, await call.BodyAsync<TBody>())) with { Request = typeof(TBody) };
 
-    public Route Streams<TBody, T>(Func<Call, TBody, IAsyncEnumerable<T>> lines) => this with
+    public Route Streams<TBody, T>(Func<ApiCall, TBody, IAsyncEnumerable<T>> lines) => this with
     {
         Request = typeof(TBody),
-        Answer = typeof(T),
+        Response = typeof(T),
         IsStreamed = true,
-        AnswerAsync = async call => await call.SendLinesAsync(lines(call, await call.BodyAsync<TBody>())),
+        HandleAsync = async call => await call.SendLinesAsync(lines(call, await call.BodyAsync<TBody>())),
     };
 
     public Route AsChange() => this with { IsChange = true };

@@ -17,7 +17,7 @@ internal sealed class StaticPages
 
     private readonly FrozenDictionary<string, PageFile> _files = typeof(StaticPages).Assembly.GetManifestResourceNames().ToFrozenDictionary(name => name, Load);
 
-    public async Task AnswerAsync(HttpContext context)
+    public async Task ServeAsync(HttpContext context)
     {
         var (path, response) = (context.Request.Path.Value ?? "", context.Response);
         if (!path.StartsWith(Root, StringComparison.Ordinal))

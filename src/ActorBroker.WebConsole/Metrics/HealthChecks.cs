@@ -54,7 +54,7 @@ internal sealed class HealthChecks(ConsoleHost host, CancellationToken end)
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(end);
             limit.CancelAfter(RunTimeMax);
             var admin = host.Client().Admin;
-            var load = await ClusterLoad.ReadAsync(admin, limit.Token);
+            var load = await ClusterSample.ReadAsync(admin, limit.Token);
             return [.. await Diagnosis.FindAsync(
                 admin, () => Task.FromResult(host.Client()), load, limit.Token, () => CountDeadLettersAsync(admin, load, limit.Token))];
         }
@@ -66,7 +66,7 @@ internal sealed class HealthChecks(ConsoleHost host, CancellationToken end)
     }
 
     /// <summary>Counting reads the topics, which shows in their rates, so it is repeated only when their logs change.</summary>
-    private async Task<IEnumerable<Finding>> CountDeadLettersAsync(BrokerAdmin admin, ClusterLoad load, CancellationToken ct)
+    private async Task<IEnumerable<Finding>> CountDeadLettersAsync(BrokerAdmin admin, ClusterSample load, CancellationToken ct)
     {
         var logs =
             string.Join(' ', load.Ends.Where(each => Matters(each.Key.Topic)).Select(each => $"{each}").Order(StringComparer.Ordinal));
@@ -78,7 +78,7 @@ internal sealed class HealthChecks(ConsoleHost host, CancellationToken end)
         return _deadLetters.Value.Findings;
 
         static bool Matters(string topic) => DeadLetterAdmin.IsDeadLetterTopic(topic) || topic.StartsWith("dlq.", StringComparison.Ordinal)
-            || topic.EndsWith(OwnNames.ReplayedSuffix, StringComparison.Ordinal);
+            || topic.EndsWith(InternalNames.ReplayedSuffix, StringComparison.Ordinal);
     }
 
     private sealed record Report(Finding[] Findings, long At, TimeSpan Pause);

@@ -9,10 +9,10 @@ internal sealed class History<TKey>(int seriesMax)
     where TKey : notnull
 {
     public const int PointsMax = 180;
-    private const int Places = PointsMax + 1;
+    private const int Slots = PointsMax + 1;
     private readonly ConcurrentDictionary<TKey, float[]> _series = [];
-    private readonly long[] _timesMs = new long[Places];
-    private readonly bool[] _isPartial = new bool[Places];
+    private readonly long[] _timesMs = new long[Slots];
+    private readonly bool[] _isPartial = new bool[Slots];
     private long _count;
 
     /// <param name="values">NaN is unknown. A key that is not among them is 0.</param>
@@ -21,22 +21,22 @@ internal sealed class History<TKey>(int seriesMax)
     public void Add(
         DateTimeOffset time, IEnumerable<(TKey Key, double Value)> values, Func<TKey, bool>? isNew = null, bool isPartial = false)
     {
-        var place = (int)(_count % Places);
-        _timesMs[place] = time.ToUnixTimeMilliseconds();
+        var slot = (int)(_count % Slots);
+        _timesMs[slot] = time.ToUnixTimeMilliseconds();
         foreach (var (key, series) in _series)
         {
-            series[place] = isPartial ? float.NaN : 0;
+            series[slot] = isPartial ? float.NaN : 0;
             if (!series.AsSpan().ContainsAnyExcept(0f)) _series.TryRemove(key, out _);
         }
 
         var room = seriesMax - _series.Count;
         foreach (var (key, value) in values.Where(each => each.Value != 0))
         {
-            if (_series.TryGetValue(key, out var series)) series[place] = (float)value;
-            else if (room-- > 0) _series.GetOrAdd(key, Begin(isNew?.Invoke(key) == true))[place] = (float)value;
+            if (_series.TryGetValue(key, out var series)) series[slot] = (float)value;
+            else if (room-- > 0) _series.GetOrAdd(key, Begin(isNew?.Invoke(key) == true))[slot] = (float)value;
         }
 
-        _isPartial[place] = isPartial || room < 0;
+        _isPartial[slot] = isPartial || room < 0;
         Volatile.Write(ref _count, _count + 1);
     }
 
@@ -46,32 +46,32 @@ internal sealed class History<TKey>(int seriesMax)
     {
         var count = Volatile.Read(ref _count);
         var points = (int)Math.Min(count, pointsMax);
-        return new Window(this, [.. Enumerable.Range(0, points).Select(i => (int)((count - points + i) % Places))]);
+        return new Window(this, [.. Enumerable.Range(0, points).Select(i => (int)((count - points + i) % Slots))]);
     }
 
     private float[] Begin(bool isNew) => [.. _isPartial.Select(isPartial => isPartial || isNew ? float.NaN : 0)];
 
-    internal sealed class Window(History<TKey> history, int[] places)
+    internal sealed class Window(History<TKey> history, int[] slots)
     {
         /// <summary>Milliseconds since 1970, the oldest first.</summary>
-        public long[] Times => [.. places.Select(place => history._timesMs[place])];
+        public long[] Times => [.. slots.Select(slot => history._timesMs[slot])];
 
         /// <summary>As <see cref="Sum"/>, with null where a part of the sum is unknown.</summary>
         public float?[] SumOrUnknown(params IEnumerable<TKey> keys)
         {
             TKey[] all = [.. keys];
             var areKept = Array.TrueForAll(all, history._series.ContainsKey);
-            return [.. Sum(all).Select(float? (sum, i) => float.IsNaN(sum) || (!areKept && history._isPartial[places[i]]) ? null : sum)];
+            return [.. Sum(all).Select(float? (sum, i) => float.IsNaN(sum) || (!areKept && history._isPartial[slots[i]]) ? null : sum)];
         }
 
         /// <summary>A value for each of <see cref="Times"/>.</summary>
         public float[] Sum(params IEnumerable<TKey> keys)
         {
-            var sum = new float[places.Length];
+            var sum = new float[slots.Length];
             foreach (var key in keys)
             {
                 if (!history._series.TryGetValue(key, out var series)) continue;
-                for (var i = 0; i < sum.Length; i++) sum[i] += series[places[i]];
+                for (var i = 0; i < sum.Length; i++) sum[i] += series[slots[i]];
             }
 
             return sum;

@@ -13,14 +13,14 @@ internal readonly record struct Rates(double RecordsIn, double BytesIn, double R
 
 /// <summary>The metrics of a node that responded.</summary>
 /// <param name="Rates">Without internal topics; null until the node has responded twice.</param>
-internal sealed record NodeSample(NodeFigures Figures, Rates? Rates, long Bytes, int Fenced);
+internal sealed record NodeSample(NodeFigures Metrics, Rates? Rates, long Bytes, int Fenced);
 
 /// <summary>The metrics of all nodes at one moment. Immutable.</summary>
 internal sealed class Sample
 {
     private readonly Dictionary<NodeId, NodeSample> _nodes = [];
     private readonly Dictionary<string, (Rates Rates, long Bytes)> _topics = [];
-    private readonly Dictionary<TopicPartition, ReplicaFigures> _led = [];
+    private readonly Dictionary<TopicPartition, ReplicaFigures> _leaders = [];
     private readonly Dictionary<(TopicPartition, NodeId), long> _replicaBytes = [];
     private readonly ClusterImage _image;
 
@@ -40,18 +40,18 @@ internal sealed class Sample
         Sample? last)
     {
         _image = image;
-        foreach (var (node, figures) in nodes)
+        foreach (var (node, metrics) in nodes)
         {
-            Add(node, figures, before?.Node(node)?.Figures, since.TotalSeconds);
+            Add(node, metrics, before?.Node(node)?.Metrics, since.TotalSeconds);
         }
 
         States = states ?? new Dictionary<string, string>();
         KnowsAllGroups = states is not null && (image.Topic(TopicNames.ConsumerOffsets)?.Partitions ?? [])
-            .All(each => _nodes.ContainsKey(image.LeaderOf(each)) && _led.ContainsKey(new(TopicNames.ConsumerOffsets, each.Number)));
-        _lost = (last?._led.Concat(last._lost) ?? [])
-            .Where(each => !_led.ContainsKey(each.Key) && image.Partition(each.Key) is not null).ToDictionary();
-        Positions = GroupLags.Of(
-            nodes.Values.SelectMany(node => node.Positions), each => Led(each)?.HighWatermark, last?.Positions, MayExist,
+            .All(each => _nodes.ContainsKey(image.LeaderOf(each)) && _leaders.ContainsKey(new(TopicNames.ConsumerOffsets, each.Number)));
+        _lost = (last?._leaders.Concat(last._lost) ?? [])
+            .Where(each => !_leaders.ContainsKey(each.Key) && image.Partition(each.Key) is not null).ToDictionary();
+        Lags = GroupLags.Of(
+            nodes.Values.SelectMany(node => node.Positions), each => LeaderMetricsOf(each)?.HighWatermark, last?.Lags, MayExist,
             each => _lost.TryGetValue(each, out var lost) ? lost.HighWatermark : null);
 
         // A coordinator can finish loading between the two requests: it then lists a group whose offsets it has not reported.
@@ -60,7 +60,7 @@ internal sealed class Sample
     }
 
     /// <summary>By group.</summary>
-    public ILookup<string, PartitionLag> Positions { get; }
+    public ILookup<string, PartitionLag> Lags { get; }
 
     /// <summary>Every group coordinator has responded.</summary>
     public bool KnowsAllGroups { get; }
@@ -71,18 +71,18 @@ internal sealed class Sample
     /// <summary>By group.</summary>
     public IReadOnlyDictionary<string, string> States { get; }
 
-    public IEnumerable<string> Groups => States.Keys.Union(Positions.Select(group => group.Key));
+    public IEnumerable<string> Groups => States.Keys.Union(Lags.Select(group => group.Key));
 
     public IEnumerable<KeyValuePair<string, Rates>> TopicRates => _topics.Select(topic => KeyValuePair.Create(topic.Key, topic.Value.Rates));
 
     /// <summary>Why the metrics of an online node are missing, or null.</summary>
-    public string? Trouble { get; init; }
+    public string? Failure { get; init; }
 
     /// <summary>The nodes that did not respond.</summary>
-    public IReadOnlyCollection<NodeId> Silent { get; init; } = [];
+    public IReadOnlyCollection<NodeId> Unresponsive { get; init; } = [];
 
     /// <summary>Whether the topic belongs to the brokers, the connectors or the schema registry.</summary>
-    public static bool IsInternal(string topic) => OwnNames.HasPrefix(topic);
+    public static bool IsInternal(string topic) => InternalNames.HasPrefix(topic);
 
     /// <returns>Null if the node did not respond.</returns>
     public NodeSample? Node(NodeId node) => _nodes.GetValueOrDefault(node);
@@ -95,18 +95,18 @@ internal sealed class Sample
 
     /// <summary>The size on its leaders; null unless all of them have reported.</summary>
     public long? BytesOf(TopicImage topic) =>
-        topic.Partitions.All(each => _led.ContainsKey(new(topic.Name, each.Number))) ? _topics[topic.Name].Bytes : null;
+        topic.Partitions.All(each => _leaders.ContainsKey(new(topic.Name, each.Number))) ? _topics[topic.Name].Bytes : null;
 
     /// <returns>The leader's metrics of the partition, or null if no leader reported them.</returns>
-    public ReplicaFigures? Led(TopicPartition partition) => _led.TryGetValue(partition, out var figures) ? figures : null;
+    public ReplicaFigures? LeaderMetricsOf(TopicPartition partition) => _leaders.TryGetValue(partition, out var metrics) ? metrics : null;
 
     public long BytesAt(TopicPartition partition, NodeId node) => _replicaBytes.GetValueOrDefault((partition, node));
 
-    private void Add(NodeId node, NodeFigures figures, NodeFigures? before, double seconds)
+    private void Add(NodeId node, NodeFigures metrics, NodeFigures? before, double seconds)
     {
         var earlier = before?.Topics.ToDictionary(topic => topic.Name);
-        var (total, bytes, fenced) = (default(Rates), 0L, 0);
-        foreach (var topic in figures.Topics)
+        var (total, bytes, failed) = (default(Rates), 0L, 0);
+        foreach (var topic in metrics.Topics)
         {
             var rates = earlier is null ? default : RatesBetween(earlier.GetValueOrDefault(topic.Name), topic, seconds);
             var sum = _topics.GetValueOrDefault(topic.Name);
@@ -114,16 +114,16 @@ internal sealed class Sample
             {
                 var partition = new TopicPartition(topic.Name, replica.Partition);
                 _replicaBytes[(partition, node)] = replica.Bytes;
-                if (replica is { IsLeader: true, HighWatermark: >= 0 } && _led.TryAdd(partition, replica)) sum.Bytes += replica.Bytes;
+                if (replica is { IsLeader: true, HighWatermark: >= 0 } && _leaders.TryAdd(partition, replica)) sum.Bytes += replica.Bytes;
                 bytes += replica.Bytes;
-                fenced += replica.IsFenced ? 1 : 0;
+                failed += replica.IsFenced ? 1 : 0;
             }
 
             _topics[topic.Name] = (sum.Rates + rates, sum.Bytes);
             total += IsInternal(topic.Name) ? default : rates;
         }
 
-        _nodes[node] = new NodeSample(figures, earlier is null ? null : total, bytes, fenced);
+        _nodes[node] = new NodeSample(metrics, earlier is null ? null : total, bytes, failed);
     }
 
     /// <summary>Counters reset when a node restarts or a topic is recreated.</summary>

@@ -24,8 +24,8 @@ internal sealed class Sampler
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan UnwatchedInterval = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan RestAfter = TimeSpan.FromHours(1);
-    private static readonly TimeSpan NodePatience = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan StopAfter = TimeSpan.FromHours(1);
+    private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(4);
 
     /// <summary>Rates over a shorter time are mostly noise.</summary>
     private static readonly TimeSpan RatesOverMin = TimeSpan.FromSeconds(1);
@@ -34,7 +34,7 @@ internal sealed class Sampler
     private readonly Channel<bool> _wanted = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private TaskCompletionSource<Sample> _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Taken? _latest;
-    private long _lookedAt;
+    private long _requestedAt;
     private long _expiredAt;
 
     /// <summary>The sample that rates are computed against. Only the polling loop uses it.</summary>
@@ -57,7 +57,7 @@ internal sealed class Sampler
     /// <summary>The latest sample. The first request after an idle period waits for a new one.</summary>
     public Task<Sample> LatestAsync(CancellationToken ct)
     {
-        var wasWatched = Clock.GetElapsedTime(Interlocked.Exchange(ref _lookedAt, Clock.GetTimestamp())) < UnwatchedInterval;
+        var wasWatched = Clock.GetElapsedTime(Interlocked.Exchange(ref _requestedAt, Clock.GetTimestamp())) < UnwatchedInterval;
         if (wasWatched && Volatile.Read(ref _latest) is { } latest && latest.At > Volatile.Read(ref _expiredAt))
         {
             return Task.FromResult(latest.Sample);
@@ -86,8 +86,8 @@ internal sealed class Sampler
                 waiting.SetException(cause);
             }
 
-            var unwatched = Clock.GetElapsedTime(Volatile.Read(ref _lookedAt));
-            pause = unwatched < UnwatchedInterval ? Interval : unwatched < RestAfter ? UnwatchedInterval : Timeout.InfiniteTimeSpan;
+            var unwatched = Clock.GetElapsedTime(Volatile.Read(ref _requestedAt));
+            pause = unwatched < UnwatchedInterval ? Interval : unwatched < StopAfter ? UnwatchedInterval : Timeout.InfiniteTimeSpan;
         }
     }
 
@@ -103,19 +103,19 @@ internal sealed class Sampler
     private async Task<Sample> TakeAsync(CancellationToken end)
     {
         var (admin, began, image) = (_host.Client().Admin, Clock.GetTimestamp(), _host.Node.Metadata.Current);
-        var asked = image.OnlineNodes.ToDictionary(node => node.Id, node => admin.DescribeMetricsAsync(node.Id, NodePatience, end));
-        var listing = admin.ListGroupsAsync(NodePatience, end);
-        await Task.WhenAll([.. asked.Values, listing]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        var requests = image.OnlineNodes.ToDictionary(node => node.Id, node => admin.DescribeMetricsAsync(node.Id, NodeTimeout, end));
+        var listing = admin.ListGroupsAsync(NodeTimeout, end);
+        await Task.WhenAll([.. requests.Values, listing]).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         end.ThrowIfCancellationRequested();
 
-        var nodes = asked.Where(each => each.Value is { IsCompletedSuccessfully: true, Result: not null }).ToDictionary(each => each.Key, each => each.Value.Result!);
+        var nodes = requests.Where(each => each.Value is { IsCompletedSuccessfully: true, Result: not null }).ToDictionary(each => each.Key, each => each.Value.Result!);
         var states = listing.IsCompletedSuccessfully ? listing.Result.ToDictionary(group => group.GroupId, group => group.State) : null;
         var since = _base is null ? TimeSpan.Zero : Clock.GetElapsedTime(_base.At, began);
         var sample =
             new Sample(image, nodes, states, since < 2 * UnwatchedInterval ? _base?.Sample : null, since, (_latest ?? _base)?.Sample)
             {
-                Silent = [.. asked.Where(each => !each.Value.IsCompletedSuccessfully).Select(each => each.Key)],
-                Trouble = asked.Where(each => !nodes.ContainsKey(each.Key))
+                Unresponsive = [.. requests.Where(each => !each.Value.IsCompletedSuccessfully).Select(each => each.Key)],
+                Failure = requests.Where(each => !nodes.ContainsKey(each.Key))
                 .Select(each => each.Value.Exception?.InnerException?.Message ?? $"Node {each.Key} runs a version that reports no metrics.").FirstOrDefault(),
             };
         var taken = new Taken(sample, began);
@@ -132,9 +132,9 @@ internal sealed class Sampler
     private void Remember(Sample sample, Sample? before)
     {
         var now = Clock.GetUtcNow();
-        var lags = sample.Positions.SelectMany(group => group)
+        var lags = sample.Lags.SelectMany(group => group)
             .Select(each => ((each.GroupId, each.Partition), each is { IsStale: false, Lag: { } lag } ? lag : double.NaN));
-        Lags.Add(now, lags, isNew: key => before?.Positions.Contains(key.Group) != true);
+        Lags.Add(now, lags, isNew: key => before?.Lags.Contains(key.Group) != true);
         if (before is null) return;
         if (!sample.HasAllRates)
         {

@@ -25,7 +25,7 @@ internal sealed class SearchWork(SearchQuery query, RecordFilter filter)
 
 /// <param name="Copy">Null if the memory budget was used up.</param>
 /// <param name="RoomBytes">The size of the copy.</param>
-internal readonly record struct Found(long Offset, long TimestampMs, StoredRecord? Copy, int RoomBytes);
+internal readonly record struct SearchMatch(long Offset, long TimestampMs, StoredRecord? Copy, int RoomBytes);
 
 /// <summary>Searches one partition, one window of offsets at a time. Logs can be read only forward, so in a backward search each window precedes the last.</summary>
 /// <remarks>Not thread-safe.</remarks>
@@ -41,7 +41,7 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
 
     private const int HeaderRoomBytes = 100;
     private readonly PartitionBatches _batches = new(admin, partition);
-    private Queue<Found> _found = [];
+    private Queue<SearchMatch> _found = [];
     private long _windowRecords = 64;
     private int _readBytes = ReadBytesMin;
 
@@ -66,7 +66,7 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
     /// <summary>The range that a continuation must scan to find every match that was not taken from this scan.</summary>
     public (long From, long To) Rest => !HasFound ? (From, To) : work.IsBackward ? (From, _found.Peek().Offset + 1) : (_found.Peek().Offset, To);
 
-    public Found Take()
+    public SearchMatch Take()
     {
         var found = _found.Dequeue();
         work.RoomBytes += found.RoomBytes;
@@ -78,7 +78,7 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
     {
         try
         {
-            await (work.IsBackward ? StepBackAsync(ct) : StepOnAsync(ct));
+            await (work.IsBackward ? StepBackAsync(ct) : StepForwardAsync(ct));
             _readBytes = Math.Min(4 * _readBytes, ReadBytesMax);
         }
         catch (OffsetOutOfRangeException)
@@ -90,10 +90,10 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
         }
     }
 
-    private async Task StepOnAsync(CancellationToken ct)
+    private async Task StepForwardAsync(CancellationToken ct)
     {
         var slice = await _batches.ReadAsync(new Offset(From), _readBytes, ct: ct);
-        var (next, _) = Look(slice, From, To);
+        var (next, _) = ScanSlice(slice, From, To);
         work.Records += next - From;
         From = next;
     }
@@ -112,19 +112,19 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
                 return;
             }
 
-            (at, var dropped) = Look(await _batches.ReadAsync(new Offset(at), _readBytes, ct: ct), at, To);
+            (at, var dropped) = ScanSlice(await _batches.ReadAsync(new Offset(at), _readBytes, ct: ct), at, To);
             hasDropped |= dropped;
         }
 
         var fitting = (double)(To - start) * WindowBytes / Math.Max(1, work.Bytes - bytesBefore);
         _windowRecords = (long)Math.Clamp(fitting, 1, 8.0 * Math.Max(To - start, 64));
-        var looked = hasDropped ? _found.Peek().Offset : start;
-        work.Records += To - looked;
-        (To, _found) = (looked, new Queue<Found>(_found.Reverse()));
+        var scannedFrom = hasDropped ? _found.Peek().Offset : start;
+        work.Records += To - scannedFrom;
+        (To, _found) = (scannedFrom, new Queue<SearchMatch>(_found.Reverse()));
     }
 
     /// <returns>The next offset, and whether the oldest matches were dropped because there were more than the limit.</returns>
-    private (long Next, bool HasDropped) Look(BatchSlice slice, long start, long end)
+    private (long Next, bool HasDropped) ScanSlice(BatchSlice slice, long start, long end)
     {
         var (hasDropped, bytesBefore) = (false, work.Bytes);
         foreach (var piece in slice.Pieces)
@@ -134,7 +134,7 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
                 if (batch.BaseOffset.Value >= end) return (end, hasDropped);
                 work.Bytes += batch.SizeInBytes;
                 _edgeMs = work.IsBackward ? Math.Min(_edgeMs, batch.MaxTimestamp) : batch.MaxTimestamp;
-                if (work.Filter.MayBeIn(batch) && LookInto(batch, end, ref hasDropped) is { } stop) return (stop, hasDropped);
+                if (work.Filter.MayBeIn(batch) && ScanBatch(batch, end, ref hasDropped) is { } stop) return (stop, hasDropped);
 
                 // Small batches can decompress to a huge size.
                 if (work.Bytes - bytesBefore > WindowBytes) return (Math.Min(batch.NextOffset.Value, end), hasDropped);
@@ -146,14 +146,14 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
     }
 
     /// <returns>The offset at which the limit was reached, or null if the whole batch was scanned.</returns>
-    private long? LookInto(BatchView batch, long end, ref bool hasDropped)
+    private long? ScanBatch(BatchView batch, long end, ref bool hasDropped)
     {
-        var isPacked = batch.Codec != CompressionCodec.None;
+        var isCompressed = batch.Codec != CompressionCodec.None;
         using var records = new RecordReader(batch);
         while (records.MoveNext() && records.Current is var record && record.Offset.Value < end)
         {
-            work.Bytes += isPacked ? record.SizeInBytes : 0;
-            if (!work.Filter.Fits(record)) continue;
+            work.Bytes += isCompressed ? record.SizeInBytes : 0;
+            if (!work.Filter.Matches(record)) continue;
             if (_found.Count == work.Limit)
             {
                 if (!work.IsBackward) return record.Offset.Value;
@@ -172,6 +172,6 @@ internal sealed class PartitionScan(BrokerAdmin admin, TopicPartition partition,
         var bytes = record.SizeInBytes + ((long)record.HeaderCount * HeaderRoomBytes);
         var hasRoom = bytes <= work.RoomBytes;
         work.RoomBytes -= hasRoom ? bytes : 0;
-        _found.Enqueue(new Found(record.Offset.Value, record.Timestamp, hasRoom ? StoredRecord.Of(Partition, record) : null, hasRoom ? (int)bytes : 0));
+        _found.Enqueue(new SearchMatch(record.Offset.Value, record.Timestamp, hasRoom ? StoredRecord.Of(Partition, record) : null, hasRoom ? (int)bytes : 0));
     }
 }

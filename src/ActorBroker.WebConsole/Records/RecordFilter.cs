@@ -6,11 +6,11 @@ namespace ActorBroker.WebConsole.Records;
 
 /// <summary>Decides whether a record matches a query, as stored or as shown. Allocates only to decode, and for field filters.</summary>
 /// <remarks>Not thread-safe.</remarks>
-/// <param name="query">Its texts have at most <see cref="LettersMax"/> characters.</param>
+/// <param name="query">Its texts have at most <see cref="LengthMax"/> characters.</param>
 internal sealed class RecordFilter(SearchQuery query, RegisteredSchemas schemas, CancellationToken ct)
 {
     /// <summary>Its bytes fit several times into the buffer of a <see cref="TextFinder"/>.</summary>
-    public const int LettersMax = 1000;
+    public const int LengthMax = 1000;
 
     private readonly byte[]? _key = BytesOf(query.Key);
     private readonly byte[]? _binaryKey = TextFinder.BinaryOf(query.Key);
@@ -27,7 +27,7 @@ internal sealed class RecordFilter(SearchQuery query, RegisteredSchemas schemas,
             && (((_key is null || _binaryKey is not null || batch.Payload.IndexOf(_key) >= 0)
                 && _text?.MayBeIn(batch.Payload) != false) || NeedsDecoding(batch)));
 
-    public bool Fits(in Record record)
+    public bool Matches(in Record record)
     {
         if (record.Timestamp < _sinceMs || record.Timestamp >= _untilMs || (_headerName is not null && !HasHeader(record))) return false;
         if (_key is null && _text is null && _fields is null) return true;

@@ -46,15 +46,15 @@ internal sealed class RecordSearch
     /// <summary>Determines the offset ranges to search. Records written later are not found.</summary>
     /// <param name="limitMax">The maximum for the query's limit.</param>
     /// <exception cref="Refusal">The query is invalid.</exception>
-    public static async Task<RecordSearch> BeginAsync(Call call, TopicImage topic, SearchQuery query, int limitMax)
+    public static async Task<RecordSearch> BeginAsync(ApiCall call, TopicImage topic, SearchQuery query, int limitMax)
     {
         var (host, ct) = (call.Services.Host, call.Ct);
         if (query.Limit < 1 || query.Limit > limitMax) throw Refusal.BadRequest($"limit = {query.Limit}: use 1 to {limitMax}.");
         if (query.WorkBytes is < 1 or > SearchQuery.WorkBytesMax) throw Refusal.BadRequest($"workBytes = {query.WorkBytes}: use 1 to {SearchQuery.WorkBytesMax}.");
         if (new[] { query.Key, query.Text, query.Header, query.Where }.Max(text => text?.Length)
-            is > RecordFilter.LettersMax and var letters)
+            is > RecordFilter.LengthMax and var length)
         {
-            throw Refusal.BadRequest($"The search text has {letters} characters, and the limit is {RecordFilter.LettersMax}. Search for a part of it.");
+            throw Refusal.BadRequest($"The search text has {length} characters, and the limit is {RecordFilter.LengthMax}. Search for a part of it.");
         }
 
         if (query.Partition is { } number && topic.Partition(number) is null)
@@ -74,7 +74,7 @@ internal sealed class RecordSearch
     public async IAsyncEnumerable<StoredRecord?> RunAsync([EnumeratorCancellation] CancellationToken ct)
     {
         var began = _clock.GetTimestamp();
-        var toldAt = began;
+        var reportedAt = began;
         var waiting = new PriorityQueue<PartitionScan, (long, int)>(_scans.Where(scan => !scan.IsDone).Select(scan => (scan, (scan.Rank, scan.Partition))));
         while (_found < _query.Limit && waiting.TryDequeue(out var scan, out _))
         {
@@ -97,15 +97,15 @@ internal sealed class RecordSearch
             }
 
             if (!scan.IsDone) waiting.Enqueue(scan, (scan.Rank, scan.Partition));
-            if (_clock.GetElapsedTime(toldAt) >= ProgressInterval)
+            if (_clock.GetElapsedTime(reportedAt) >= ProgressInterval)
             {
-                toldAt = _clock.GetTimestamp();
+                reportedAt = _clock.GetTimestamp();
                 yield return null;
             }
         }
     }
 
-    private async ValueTask<StoredRecord?> CopyOfAsync(int partition, Found found, CancellationToken ct) =>
+    private async ValueTask<StoredRecord?> CopyOfAsync(int partition, SearchMatch found, CancellationToken ct) =>
         found.Copy ?? await StoredRecord.ReadAsync(_admin, new TopicPartition(_topic, partition), found.Offset, ct);
 
     private async Task BoundAsync(TopicPartition[] partitions, CancellationToken ct)

@@ -53,7 +53,7 @@ internal sealed record RecordView(
 /// <summary>Decodes records for one caller: by their schemas, or as JSON, text or bytes. A view's size is bounded, however large the record is.</summary>
 /// <remarks>Belongs to one request.</remarks>
 /// <param name="bytesMax">The number of bytes shown of a key or a value.</param>
-internal sealed class RecordViewer(Call call, int bytesMax)
+internal sealed class RecordViewer(ApiCall call, int bytesMax)
 {
     /// <summary>The limit for a record in a list.</summary>
     public const int ListedBytesMax = 2 * ByteSizes.KiB;
@@ -64,7 +64,7 @@ internal sealed class RecordViewer(Call call, int bytesMax)
     public const int ExportedBytesMax = 8 * ByteSizes.MiB;
 
     private const int HeadersMax = 50;
-    private const int NameLettersMax = 200;
+    private const int NameLengthMax = 200;
 
     private static readonly SearchValues<byte> Unprintable = SearchValues.Create([.. Enumerable.Range(0, 32).Except([9, 10, 13, 27]).Select(code => (byte)code)]);
     private RegisteredSchemas? _schemas;
@@ -108,7 +108,7 @@ internal sealed class RecordViewer(Call call, int bytesMax)
         }
     }
 
-    private HeaderView Show(RecordHeader header) => new(Words.Cut(header.Key, NameLettersMax), header.Value is null ? null : Plain(header.Value, bytesMax / 8));
+    private HeaderView Show(RecordHeader header) => new(Words.Cut(header.Key, NameLengthMax), header.Value is null ? null : Plain(header.Value, bytesMax / 8));
 
     private async Task<Payload?> ShowAsync(byte[]? bytes, DecoderChoice decoder)
     {
@@ -131,7 +131,7 @@ internal sealed class RecordViewer(Call call, int bytesMax)
         }
         catch (FormatException cause)
         {
-            return Plain(bytes, bytesMax) with { Problem = Words.Cut(cause.Message, NameLettersMax) };
+            return Plain(bytes, bytesMax) with { Problem = Words.Cut(cause.Message, NameLengthMax) };
         }
     }
 

@@ -13,24 +13,24 @@ namespace ActorBroker.WebConsole.Records;
 internal sealed record RegisteredSchemas(SchemaSnapshot? Snapshot = null, string? Failure = null)
 {
     public static readonly RegisteredSchemas None = new();
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
-    public static Func<AccessOperation, string?, bool> PermissionsOf(Call call) => (operation, topic) =>
-        call.Caller.Has(topic is null ? Need.OnCluster(operation) : new Need(operation, ResourceKind.Topic, topic));
+    public static Func<AccessOperation, string?, bool> PermissionsOf(ApiCall call) => (operation, topic) =>
+        call.Caller.Has(topic is null ? RequiredPermission.OnCluster(operation) : new RequiredPermission(operation, ResourceKind.Topic, topic));
 
-    public static async Task<RegisteredSchemas> ReadAsync(Call call)
+    public static async Task<RegisteredSchemas> ReadAsync(ApiCall call)
     {
         // The first request to the registry would create its topic.
         if (call.Image.Topic(SchemaRegistry.Topic) is null) return None;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(call.Ct);
-        limit.CancelAfter(Patience);
+        limit.CancelAfter(TimeLimit);
         try
         {
             return new(await SchemaSnapshot.ReadAsync(call.Services.Host.Registry(), PermissionsOf(call), limit.Token));
         }
         catch (Exception cause) when (cause is BrokerException or FormatException or OperationCanceledException)
         {
-            var why = cause is OperationCanceledException ? $"no response within {Patience.TotalSeconds} s." : cause.Message;
+            var why = cause is OperationCanceledException ? $"no response within {TimeLimit.TotalSeconds} s." : cause.Message;
             return new(Failure: $"The schema registry is unavailable: {why}");
         }
     }

@@ -22,7 +22,7 @@ internal sealed class TextFinder
     private readonly byte[][] _parts;
     private byte[] _compacted = [];
 
-    /// <param name="text">At most <see cref="RecordFilter.LettersMax"/> characters.</param>
+    /// <param name="text">At most <see cref="RecordFilter.LengthMax"/> characters.</param>
     public TextFinder(string text)
     {
         (_text, _binary) = (Folded(text), BinaryOf(text));

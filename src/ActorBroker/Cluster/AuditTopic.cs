@@ -10,12 +10,12 @@ internal static class AuditTopic
 
     /// <summary>Once <c>__audit</c> exists, no topic that a user creates can divert the log.</summary>
     public static string In(ClusterImage image) =>
-        image.Topic(OwnNames.Audit) is null && image.Topic(FormerDefault) is { } former && SetByNodes.All(former.Configs.ContainsKey)
+        image.Topic(InternalNames.Audit) is null && image.Topic(FormerDefault) is { } former && SetByNodes.All(former.Configs.ContainsKey)
             ? FormerDefault
-            : OwnNames.Audit;
+            : InternalNames.Audit;
 
     /// <summary>The warning for the creation of <c>__audit</c> beside what may be an audit topic that the operator created.</summary>
-    public static string? WarningAtCreation(string topic, ClusterImage image) => topic == OwnNames.Audit && image.Topic(FormerDefault) is not null
+    public static string? WarningAtCreation(string topic, ClusterImage image) => topic == InternalNames.Audit && image.Topic(FormerDefault) is not null
         ? $"The audit log is written to topic {topic}, and {FormerDefault} is an ordinary topic. "
             + $"If that is this cluster's audit log, set broker.security.audit-topic = {FormerDefault}"
         : null;

@@ -12,10 +12,10 @@ internal static class CatchUp
         from topic in image.Topics.Values
         from partition in topic.Partitions
         where partition.Replicas.Contains(node) && !image.IsInSync(partition, node)
-            && (partition.Emptied.Contains(node) || !WaitsForOthers(image, partition))
+            && (partition.Emptied.Contains(node) || !WaitsForOtherNodes(image, partition))
         orderby partition.MayHaveLostRecords descending
         select new TopicPartition(topic.Name, partition.Number);
 
-    private static bool WaitsForOthers(ClusterImage image, PartitionImage partition) =>
+    private static bool WaitsForOtherNodes(ClusterImage image, PartitionImage partition) =>
         image.LeaderOf(partition) == NodeId.None && (partition.MayHaveLostRecords || !partition.Replicas.All(image.IsOnline));
 }

@@ -16,7 +16,7 @@ public sealed record QuotaEntity(string Type, string? Name)
     /// <summary>One client id of one user. <see cref="Name"/> is the user. Not a type of the protocol, which lists both parts.</summary>
     internal const string UserAndClientId = "user-client-id";
 
-    private const int NameLettersMax = 1000;
+    private const int NameLengthMax = 1000;
 
     /// <summary>The client id of a <see cref="UserAndClientId"/>; null: the default.</summary>
     [JsonPropertyName("ClientName")]
@@ -34,7 +34,7 @@ public sealed record QuotaEntity(string Type, string? Name)
     {
         UserAndClientId => Parts().Select(part => part.FindProblem()).FirstOrDefault(problem => problem is not null),
         not (User or ClientId or Ip) => $"'{Type}' has no quotas; {User}, {ClientId} and {Ip} have",
-        _ when Name?.Length > NameLettersMax => $"a name of {Name.Length} characters; the limit is {NameLettersMax}",
+        _ when Name?.Length > NameLengthMax => $"a name of {Name.Length} characters; the limit is {NameLengthMax}",
         Ip when Name is not null && !IPAddress.TryParse(Name, out _) => $"'{Name}' is not an address: write it in numbers, as 10.0.0.7 or fd00::7",
         _ => null,
     };

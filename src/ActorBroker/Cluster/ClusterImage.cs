@@ -67,7 +67,7 @@ public sealed record ClusterImage(
     /// <summary>The partition's leader if it and a majority of the replicas are online; otherwise <see cref="NodeId.None"/>.</summary>
     /// <remarks>During a reassignment only the Raft group knows its voters, so an online leader is enough.</remarks>
     public NodeId LeaderOf(PartitionImage partition) =>
-        IsOnline(partition.Leader) && !partition.IsLeaderless && (partition.Move is not null || IsMostOnline(partition.Replicas)) ? partition.Leader : NodeId.None;
+        IsOnline(partition.Leader) && !partition.IsLeaderless && (partition.Move is not null || IsMajorityOnline(partition.Replicas)) ? partition.Leader : NodeId.None;
 
     /// <summary>The preferred leader: the first replica that is not on a drained node.</summary>
     public NodeId PreferredLeaderOf(PartitionImage partition) => partition.PreferredLeader(node => Nodes.GetValueOrDefault(node)?.IsDrained == true);
@@ -91,7 +91,7 @@ public sealed record ClusterImage(
     /// <summary>Null if the topic or the partition does not exist.</summary>
     public PartitionImage? Partition(TopicPartition name) => Topic(name.Topic)?.Partition(name.Partition);
 
-    private bool IsMostOnline(ImmutableArray<NodeId> replicas)
+    private bool IsMajorityOnline(ImmutableArray<NodeId> replicas)
     {
         var online = 0;
         foreach (var replica in replicas)

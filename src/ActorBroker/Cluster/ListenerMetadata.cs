@@ -17,7 +17,7 @@ internal sealed class ListenerMetadata(IClusterMetadata metadata, string listene
             var last = Volatile.Read(ref _last);
             if (last is null || !ReferenceEquals(last.From, image))
             {
-                last = new Translation(image, Seen(image));
+                last = new Translation(image, Translate(image));
                 Volatile.Write(ref _last, last);
             }
 
@@ -33,7 +33,7 @@ internal sealed class ListenerMetadata(IClusterMetadata metadata, string listene
 
     public int? VersionOf(NodeId node) => metadata.VersionOf(node);
 
-    private ClusterImage Seen(ClusterImage image) => image with
+    private ClusterImage Translate(ClusterImage image) => image with
     {
         Nodes = image.Nodes.SetItems(image.Nodes.Values
             .Select(node => (Node: node, Address: node.Listeners?.FirstOrDefault(address => address.Listener == listener)))

@@ -66,7 +66,7 @@ internal sealed record MetadataSnapshot(long EndOffset, ImmutableArray<Raft.Epoc
             epochs.Add(new Raft.EpochStart(BinaryPrimitives.ReadInt32LittleEndian(bytes[at..]), BinaryPrimitives.ReadInt64LittleEndian(bytes[(at + 4)..])));
         }
 
-        if (end is < 0 or > OffsetMax || !AreRising(epochs, end))
+        if (end is < 0 or > OffsetMax || !AreAscending(epochs, end))
         {
             throw new LogCorruptException(source, BodyAt, $"the metadata snapshot ends at offset {end}, after epochs {string.Join(", ", epochs.Take(EpochsNamed))}");
         }
@@ -81,7 +81,7 @@ internal sealed record MetadataSnapshot(long EndOffset, ImmutableArray<Raft.Epoc
         }
     }
 
-    private static bool AreRising(ImmutableArray<Raft.EpochStart>.Builder epochs, long end)
+    private static bool AreAscending(ImmutableArray<Raft.EpochStart>.Builder epochs, long end)
     {
         for (var i = 0; i < epochs.Count; i++)
         {

@@ -126,17 +126,17 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
             : this,
         LeadersElected elected => elected.Topics.Aggregate(this, (state, led) => state.WithLeaders(elected.Node, led)),
         InSyncChanged changed => changed.Partitions.GroupBy(lagging => lagging.TopicId).Aggregate(this, (state, topic) => state.WithLagging(topic.Key, topic)),
-        MovesStarted started => WithPartitions(started.Moves, move => (move.TopicId, move.Partition), WithMove) with
+        MovesStarted started => WithPartitions(started.Moves, move => (move.TopicId, move.Partition), WithReassignment) with
         {
             MoveNumbersEnd = started.Moves.Aggregate(MoveNumbersEnd, (end, move) => Math.Max(end, move.Number + 1)),
         },
-        MoveFinished finished => WithMoveEnded(finished.TopicId, finished.Partition, finished.Number, each => each.With(finished, KeepsIsr)),
-        MoveCancelled cancelled => WithMoveEnded(cancelled.TopicId, cancelled.Partition, cancelled.Number, partition => partition.With(cancelled)),
-        ReplicasGivenUp given => WithPartitions(given.Partitions, each => (each.TopicId, each.Partition), WithOnly) with
+        MoveFinished finished => WithReassignmentEnded(finished.TopicId, finished.Partition, finished.Number, each => each.With(finished, KeepsIsr)),
+        MoveCancelled cancelled => WithReassignmentEnded(cancelled.TopicId, cancelled.Partition, cancelled.Number, partition => partition.With(cancelled)),
+        ReplicasGivenUp given => WithPartitions(given.Partitions, each => (each.TopicId, each.Partition), WithSoleReplica) with
         {
             GivenUpFolders = GivenUpFolders.Union(given.Folders ?? []),
         },
-        PartitionsPlaced placed => WithPartitions(placed.Partitions, each => (each.TopicId, each.Partition), WithPlace),
+        PartitionsPlaced placed => WithPartitions(placed.Partitions, each => (each.TopicId, each.Partition), WithPlacement),
         QuotaConfigured quota => WithImage(Image with
         {
             Quotas = quota.Limits.Count > 0 ? Image.Quotas.SetItem(quota.Entity, quota.Limits.ToImmutableDictionary()) : Image.Quotas.Remove(quota.Entity),
@@ -221,19 +221,19 @@ internal sealed record MetadataState(ClusterImage Image, long ProducerIdsEnd, lo
         return WithImage(Image.With(topic with { Partitions = partitions.ToImmutable() }));
     }
 
-    private static PartitionImage? WithMove(PartitionImage partition, StartedMove move)
+    private static PartitionImage? WithReassignment(PartitionImage partition, StartedMove move)
     {
         var begun = new PartitionMove(move.Number, NodeOrNone(move.From), NodeOrNone(move.To));
         return partition.Move is null && partition.CanBegin(begun) ? partition with { Move = begun } : null;
     }
 
-    private static PartitionImage? WithOnly(PartitionImage partition, RemainingReplica remaining) =>
-        partition.Epoch.Value < remaining.Epoch ? partition.LeftTo(new NodeId(remaining.Node), new LeaderEpoch(remaining.Epoch)) : null;
+    private static PartitionImage? WithSoleReplica(PartitionImage partition, RemainingReplica remaining) =>
+        partition.Epoch.Value < remaining.Epoch ? partition.WithSoleReplica(new NodeId(remaining.Node), new LeaderEpoch(remaining.Epoch)) : null;
 
-    private static PartitionImage WithPlace(PartitionImage partition, PlacedPartition placed) =>
+    private static PartitionImage WithPlacement(PartitionImage partition, PlacedPartition placed) =>
         (partition with { Placed = placed.Nodes is { } ids ? Nodes(ids) : placed.Node < 0 ? null : [new NodeId(placed.Node)] }).Settled();
 
-    private MetadataState WithMoveEnded(Guid topicId, int number, long move, Func<PartitionImage, PartitionImage> end) =>
+    private MetadataState WithReassignmentEnded(Guid topicId, int number, long move, Func<PartitionImage, PartitionImage> end) =>
         WithPartitions([move], _ => (topicId, number), (partition, ended) => partition.Move?.Number == ended ? end(partition) : null);
 
     /// <summary>Copies each topic's partitions once, however many of them change.</summary>

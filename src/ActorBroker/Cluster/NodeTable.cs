@@ -5,14 +5,14 @@ namespace ActorBroker.Cluster;
 /// <summary>Gives the nodes of an image the indexes 0 … n−1 in ID order, so that per-node counts fit in arrays.</summary>
 internal sealed class NodeTable
 {
-    private readonly Dictionary<NodeId, int> _places;
+    private readonly Dictionary<NodeId, int> _indexes;
 
     public NodeTable(ClusterImage image)
     {
         Nodes = [.. image.Nodes.Values.OrderBy(node => node.Id.Value)];
-        Online = [.. Enumerable.Range(0, Nodes.Length).Where(place => Nodes[place].Status == NodeStatus.Online)];
-        _places = new Dictionary<NodeId, int>(Nodes.Length);
-        for (var place = 0; place < Nodes.Length; place++) _places.Add(Nodes[place].Id, place);
+        Online = [.. Enumerable.Range(0, Nodes.Length).Where(index => Nodes[index].Status == NodeStatus.Online)];
+        _indexes = new Dictionary<NodeId, int>(Nodes.Length);
+        for (var index = 0; index < Nodes.Length; index++) _indexes.Add(Nodes[index].Id, index);
     }
 
     public NodeImage[] Nodes { get; }
@@ -21,7 +21,7 @@ internal sealed class NodeTable
     public int[] Online { get; }
 
     /// <summary>The node's index, or −1 if the node is not in the image.</summary>
-    public int PlaceOf(NodeId node) => _places.GetValueOrDefault(node, -1);
+    public int IndexOf(NodeId node) => _indexes.GetValueOrDefault(node, -1);
 
     public int[] Zeros() => new int[Nodes.Length];
 
@@ -47,7 +47,7 @@ internal sealed class NodeTable
 
     private void CountOne(NodeId node, int[] counts)
     {
-        var place = PlaceOf(node);
-        if (place >= 0) counts[place]++;
+        var index = IndexOf(node);
+        if (index >= 0) counts[index]++;
     }
 }

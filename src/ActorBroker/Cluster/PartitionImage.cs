@@ -95,14 +95,14 @@ public sealed record PartitionImage(
     }
 
     /// <summary>Whether a majority of the voters is available. Only the Raft group knows whether a joining or leaving replica votes, so the majority must hold both with and without it.</summary>
-    internal bool HasMajority(Predicate<NodeId> isThere)
+    internal bool HasMajority(Predicate<NodeId> isAvailable)
     {
         // A replica that is being rebuilt still counts as a voter, but cannot vote.
-        var isAnew = Move is not null && Replicas.Contains(Move.From) && (Move.To == Move.From || Move.IsWithdrawal);
+        var isRebuilt = Move is not null && Replicas.Contains(Move.From) && (Move.To == Move.From || Move.IsWithdrawal);
         var moving = Move is null ? NodeId.None : Move.To != NodeId.None ? Move.To : Move.From;
-        NodeId[] sure = [.. Replicas.Where(node => isAnew || node != moving)];
-        var there = sure.Count(node => isThere(node) && node != moving);
-        return there > sure.Length / 2 && (moving == NodeId.None || there + (isThere(moving) ? 1 : 0) > (sure.Length + 1) / 2);
+        NodeId[] certainVoters = [.. Replicas.Where(node => isRebuilt || node != moving)];
+        var available = certainVoters.Count(node => isAvailable(node) && node != moving);
+        return available > certainVoters.Length / 2 && (moving == NodeId.None || available + (isAvailable(moving) ? 1 : 0) > (certainVoters.Length + 1) / 2);
     }
 
     /// <summary>A reassignment must neither remove the last replica nor add a node that already has one.</summary>
@@ -146,7 +146,7 @@ public sealed record PartitionImage(
         : this with { Move = Move.Withdrawing(Move.To) };
 
     /// <summary>The partition after an unclean election. Its replica count is restored afterwards.</summary>
-    internal PartitionImage LeftTo(NodeId node, LeaderEpoch epoch)
+    internal PartitionImage WithSoleReplica(NodeId node, LeaderEpoch epoch)
     {
         var wanted = Placed?.Length ?? Replicas.Length;
         return this with

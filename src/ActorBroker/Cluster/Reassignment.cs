@@ -17,7 +17,7 @@ public sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<No
             return null;
         }
 
-        var (adding, removing, missing) = partition.Placed is { } placed ? Left(image, partition, placed) : ([], [], 0);
+        var (adding, removing, missing) = partition.Placed is { } placed ? RemainingSteps(image, partition, placed) : ([], [], 0);
         if (partition.Move is { } move)
         {
             missing -= move.To != NodeId.None && missing > 0 ? 1 : 0;
@@ -28,7 +28,7 @@ public sealed record Reassignment(IReadOnlyList<NodeId> Adding, IReadOnlyList<No
         return adding.Count + removing.Count + missing == 0 ? null : new Reassignment(adding, removing, missing);
     }
 
-    private static (List<NodeId> Adding, List<NodeId> Removing, int Missing) Left(ClusterImage image, PartitionImage partition, NodeId[] placed)
+    private static (List<NodeId> Adding, List<NodeId> Removing, int Missing) RemainingSteps(ClusterImage image, PartitionImage partition, NodeId[] placed)
     {
         var isAnywhere = placed[0] == NodeId.None;
         List<NodeId> adding = isAnywhere ? [] : [.. placed.Where(node => !partition.Replicas.Contains(node) && StatusOf(image, node) == NodeStatus.Online)];

@@ -24,12 +24,12 @@ public sealed record FollowersLag(TopicPartition Partition, Guid TopicId, Leader
     /// <summary>Followers that have shown, in the sessions of <see cref="Peers"/>, that they hold every committed record.</summary>
     internal ImmutableArray<NodeId> Confirmed { get; init; } = [];
 
-    internal PeersSeen Peers { get; init; } = PeersSeen.Empty;
+    internal PeerLiveness Peers { get; init; } = PeerLiveness.Empty;
 
     /// <summary>The replicas that the metadata must show outside the ISR; null if it does so already.</summary>
     /// <param name="partition">In this report's epoch.</param>
     /// <param name="sessions">The leader's current sessions. A confirmation ends with its session.</param>
-    internal ImmutableArray<NodeId>? Correction(ClusterImage image, PartitionImage partition, PeersSeen sessions)
+    internal ImmutableArray<NodeId>? Correction(ClusterImage image, PartitionImage partition, PeerLiveness sessions)
     {
         if (partition.Emptied.Contains(partition.Leader))
         {
@@ -48,7 +48,7 @@ public sealed record FollowersLag(TopicPartition Partition, Guid TopicId, Leader
         return partition.HasOutOfSync(outOfSync, image) ? null : outOfSync;
     }
 
-    private bool IsInSync(NodeId follower, ClusterImage image, PartitionImage partition, PeersSeen sessions)
+    private bool IsInSync(NodeId follower, ClusterImage image, PartitionImage partition, PeerLiveness sessions)
     {
         var session = Peers.SessionWith(follower.Value);
         if (session == PeerSession.None || session != sessions.SessionWith(follower.Value) || !Confirmed.Contains(follower))

@@ -10,7 +10,7 @@ internal sealed record ShareKey(
     [property: JsonPropertyName("Partition")] int Partition);
 
 /// <summary>A peer RPC of share groups. Sent only to nodes of version <see cref="Since"/> or later.</summary>
-internal interface IShareRpc : INodeLetter
+internal interface IShareRpc : ICoordinatorRpc
 {
     /// <summary>The first metadata version with share groups and their settings.</summary>
     const int Since = 9;

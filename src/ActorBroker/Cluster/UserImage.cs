@@ -8,7 +8,7 @@ namespace ActorBroker.Cluster;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record UserImage(string Name, ImmutableArray<ScramCredential> Credentials)
 {
-    private const int LettersMax = 255;
+    private const int NameLengthMax = 255;
 
     /// <summary>Stays the same object across password changes, but not when the user is deleted and created again. Not stored.</summary>
     internal object Identity { get; private init; } = new();
@@ -21,7 +21,7 @@ public sealed record UserImage(string Name, ImmutableArray<ScramCredential> Cred
     public static string? ProblemOf(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return name.Length is 0 or > LettersMax ? $"a user's name has 1 to {LettersMax} characters, and this one {name.Length}"
+        return name.Length is 0 or > NameLengthMax ? $"a user's name has 1 to {NameLengthMax} characters, and this one {name.Length}"
             : name.Any(char.IsControl) || name.Trim() != name || name == "*" ? "a user's name has no control characters, does not begin or end with a blank, and is not *"
             : null;
     }

@@ -32,7 +32,7 @@ internal sealed class HoconDocument
     /// <summary>The source location of a key or its nearest enclosing section, or null.</summary>
     public string? PlaceOf(IEnumerable<string> path)
     {
-        HoconGiven? place = null;
+        HoconAssignment? place = null;
         HoconSection? section = _root;
         foreach (var name in path)
         {
@@ -86,7 +86,7 @@ internal sealed class HoconDocument
     }
 
     /// <returns>Null if the value has only unresolved optional substitutions.</returns>
-    private HoconValue? Resolve(HoconGiven given)
+    private HoconValue? Resolve(HoconAssignment given)
     {
         if (++_depth > DepthMax)
         {
@@ -96,7 +96,7 @@ internal sealed class HoconDocument
         var parts = given.Parts.Select(part => part switch
         {
             HoconSection section => ValueOf(Resolve(section)),
-            List<HoconGiven> items => ValueOf(ListOf(items.Select(Resolve).OfType<HoconValue>())),
+            List<HoconAssignment> items => ValueOf(ListOf(items.Select(Resolve).OfType<HoconValue>())),
             HoconReference reference => Find(reference, given),
             _ => ValueOf(new HoconLiteral { Value = (string)part }),
         }).OfType<HoconValue>().ToArray();
@@ -117,7 +117,7 @@ internal sealed class HoconDocument
         };
     }
 
-    private HoconValue? Find(HoconReference reference, HoconGiven from)
+    private HoconValue? Find(HoconReference reference, HoconAssignment from)
     {
         reference = reference with { Path = _rename(reference.Path) };
         _used.Add(reference.Path[0]);

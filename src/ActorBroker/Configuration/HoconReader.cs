@@ -115,11 +115,11 @@ internal sealed class HoconReader
         var parts = ReadValue(start, name);
         if (isAdded)
         {
-            parts = [new HoconReference([.. _path], IsOptional: true, _scope), new List<HoconGiven> { new(parts, _source, start) }];
+            parts = [new HoconReference([.. _path], IsOptional: true, _scope), new List<HoconAssignment> { new(parts, _source, start) }];
         }
 
         _path.RemoveRange(_path.Count - path.Length, path.Length);
-        section.Give(path, new HoconGiven(parts, _source, start));
+        section.Give(path, new HoconAssignment(parts, _source, start));
     }
 
     private string[] ReadPath()
@@ -183,10 +183,10 @@ internal sealed class HoconReader
         }
     }
 
-    private List<HoconGiven> ReadList(string name)
+    private List<HoconAssignment> ReadList(string name)
     {
         var open = _at++;
-        var items = new List<HoconGiven>();
+        var items = new List<HoconAssignment>();
         if (++_depth > DepthMax)
         {
             throw Broken(open, $"more than {DepthMax} nested sections and lists");
@@ -200,7 +200,7 @@ internal sealed class HoconReader
             }
 
             var start = _at;
-            items.Add(new HoconGiven(ReadValue(start, $"an item of {name}"), _source, start));
+            items.Add(new HoconAssignment(ReadValue(start, $"an item of {name}"), _source, start));
         }
 
         _depth--;

@@ -24,7 +24,7 @@ internal sealed class HoconSection
         }
     }
 
-    public void Give(ReadOnlySpan<string> path, HoconGiven given)
+    public void Give(ReadOnlySpan<string> path, HoconAssignment given)
     {
         if (!Keys.TryGetValue(path[0], out var key))
         {
@@ -57,16 +57,16 @@ internal sealed class HoconKey
 {
     private int? _open;
 
-    public List<HoconGiven> Given { get; } = [];
+    public List<HoconAssignment> Given { get; } = [];
 
     /// <summary>How many of <see cref="Given"/> are visible during resolution: a self-reference sees only earlier assignments.</summary>
     public int Count { get => _open ?? Given.Count; set => _open = value; }
 }
 
 /// <summary>What follows a key, or an item of a list.</summary>
-/// <param name="Parts">Each a <see cref="string"/>, a <see cref="HoconSection"/>, a list of <see cref="HoconGiven"/> or a <see cref="HoconReference"/>.</param>
+/// <param name="Parts">Each a <see cref="string"/>, a <see cref="HoconSection"/>, a list of <see cref="HoconAssignment"/> or a <see cref="HoconReference"/>.</param>
 /// <param name="At">Where it begins in its source.</param>
-internal sealed record HoconGiven(IReadOnlyList<object> Parts, HoconSource Source, int At)
+internal sealed record HoconAssignment(IReadOnlyList<object> Parts, HoconSource Source, int At)
 {
     public HoconSection? Section => Parts is [HoconSection section] ? section : null;
 

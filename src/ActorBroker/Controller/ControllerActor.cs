@@ -26,7 +26,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
     private readonly NodeRegistration _registration;
     private readonly IsolationDetector _isolation;
     private readonly PartitionReporter _reporter;
-    private readonly ImageHosting _hosting;
+    private readonly PartitionAssignmentPublisher _hosting;
     private readonly CommandRouter _router;
     private readonly PreferredElections _elections;
     private ControlledShutdown? _shutdown;
@@ -42,7 +42,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         _registration = new NodeRegistration(_context, _replica, _leader, OnRegistered);
         _isolation = new IsolationDetector(_context, _replica, _leader);
         _reporter = new PartitionReporter(_context, _leader);
-        _hosting = new ImageHosting(node.Partitions, Self);
+        _hosting = new PartitionAssignmentPublisher(node.Partitions, Self);
         _router = new CommandRouter(
             settings.NewId(), Self, _leader.Find, (client, reply) => _hosting.Deliver(node.Published.Current, client, reply));
         _elections = new PreferredElections(
@@ -75,7 +75,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
             _node.Published.Publish(image);
             _hosting.Applied(before.Image, image, events);
             _reporter.Applied(image);
-            _router.ImageMoved(image.Version);
+            _router.OnImagePublished(image.Version);
             _node.Broker.Tell(new ImagePublished(image));
             _isolation.Applied(image);
         }
@@ -148,11 +148,11 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<IControllerCommand>(command => Route(command, timeout: null));
         Command<RetriedCommand>(retried => Route(retried.Command, retried.Timeout));
         Command<ForwardedCommand>(OnForwarded);
-        Command<CommandAnswered>(_router.Answered);
+        Command<CommandResponded>(_router.Responded);
         Command<TopicDropped>(dropped => _hosting.Dropped(dropped.TopicId));
         Command<ElectPreferred>(elect => _elections.Begin(elect, Sender, _node.Published.Current, _context.Now));
         Command<PreferLeader>(prefer =>
-            _node.Partitions.Tell(new HandOverPartition(prefer.TopicId, prefer.Partition, new NodeId(prefer.Node))));
+            _node.Partitions.Tell(new TransferPartitionLeadership(prefer.TopicId, prefer.Partition, new NodeId(prefer.Node))));
     }
 
     private void ReceivePartitionReports()
@@ -166,7 +166,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<ReportInSync>(report => _leader.Local?.OnInSync(report));
         Command<ReportReplicaEmptied>(report => _leader.Local?.OnReplicaEmptied(report));
         Command<ReportReplicaLost>(lost => _leader.Local?.OnReplicaLost(lost));
-        Command<ReportMoveReady>(ready => _leader.Local?.OnMoveReady(ready));
+        Command<ReportReassignmentReady>(ready => _leader.Local?.OnReassignmentReady(ready));
     }
 
     private void ReceiveMembership()
@@ -176,7 +176,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         Command<RegisterNode>(request => _registration.OnRequest(request, Sender));
         Command<NodeAccepted>(accepted => _registration.OnAccepted(accepted, Sender.Path.Address));
         Command<NodeRejected>(rejected => _registration.OnRejected(rejected, Context.System));
-        Command<AskElsewhere>(response => _registration.OnNotLeader(response, Sender.Path.Address));
+        Command<RegistrationRedirected>(response => _registration.OnNotLeader(response, Sender.Path.Address));
         Command<FindCluster>(probe => _isolation.OnProbe(probe, Sender, Context.System.EventStream));
         Command<ClusterFound>(found => _isolation.OnFound(found, Sender.Path.Address, Context.System));
         Command<LeaveCluster>(_ => (_shutdown ??= new ControlledShutdown(_context, _leader, _registration, Sender)).Advance());
@@ -215,7 +215,7 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
             _hosting.Applied(before, image, events: null);
         }
 
-        _router.ImageMoved(image.Version);
+        _router.OnImagePublished(image.Version);
     }
 
     private void OnLeaderChanged() => _router.LeaderChanged(_context.Now);
@@ -277,6 +277,6 @@ internal sealed class ControllerActor : ReceivePersistentActor, IWithTimers, IMe
         }
 
         void Refuse(string reason) => Sender.Tell(
-            new CommandAnswered(forwarded.Call, 0, new ControllerRefused(forwarded.Command.Id, ControllerError.NotAvailable, reason)));
+            new CommandResponded(forwarded.Call, 0, new ControllerRefused(forwarded.Command.Id, ControllerError.NotAvailable, reason)));
     }
 }

@@ -23,7 +23,7 @@ internal sealed record ControllerSettings(
     ClusterLimits Cluster,
     Func<Guid> NewId,
     Random Random,
-    EventTrail? Events = null)
+    EventRecorder? Events = null)
 {
     /// <summary>Time between two ticks of the controller and of its Raft core.</summary>
     public static readonly TimeSpan Tick = RaftTiming.Tick;

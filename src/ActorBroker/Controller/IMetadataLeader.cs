@@ -21,7 +21,7 @@ internal interface IMetadataLeader
     ClusterPeers Peers { get; }
 
     /// <summary>Whether the node's metadata replica has responded within the last half second. Akka's failure detector takes seconds.</summary>
-    bool IsHeard(NodeId node);
+    bool IsResponsive(NodeId node);
 
     ILoggingAdapter Log { get; }
 

@@ -14,13 +14,13 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
     private const string Partitions = CausalEvent.PartitionsMark;
 
     /// <summary>A proposal callback that records the changes if they are committed, and then calls <paramref name="done"/>.</summary>
-    public Action<bool> WhenCommitted(IReadOnlyList<IMetadataEvent> changes, EventTrail trail, Action<bool>? done) => isCommitted =>
+    public Action<bool> WhenCommitted(IReadOnlyList<IMetadataEvent> changes, EventRecorder trail, Action<bool>? done) => isCommitted =>
     {
-        foreach (var told in isCommitted ? changes.SelectMany(change => Of(change, changes)) : [])
+        foreach (var clusterEvent in isCommitted ? changes.SelectMany(change => Of(change, changes)) : [])
         {
-            if (told.Partitions is not [{ Topic: TopicNames.ClusterEvents }] || told.Kind == EventKinds.Loss)
+            if (clusterEvent.Partitions is not [{ Topic: TopicNames.ClusterEvents }] || clusterEvent.Kind == EventKinds.Loss)
             {
-                trail.Add(told);
+                trail.Add(clusterEvent);
             }
         }
 
@@ -28,7 +28,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
     };
 
     public static CausalEvent Cancelled(TopicPartition name, PartitionImage partition, PartitionMove move, string reason) =>
-        OfMove($"the cluster cancelled {Doing(move.From, move.To)}", reason, name, partition, move.From, move.To);
+        OfReassignment($"the cluster cancelled {DescribeReassignment(move.From, move.To)}", reason, name, partition, move.From, move.To);
 
     private IEnumerable<CausalEvent> Of(IMetadataEvent change, IReadOnlyList<IMetadataEvent> all) => change switch
     {
@@ -41,7 +41,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
             (_, same) => same.First() with { Partitions = [.. same.Select(each => each.Partitions[0])] }),
         MovesStarted started => started.Moves.SelectMany(OfStarted),
         MoveFinished finished when Find(finished.TopicId, finished.Partition) is (var name, { Move: { IsWithdrawal: false } move } partition) =>
-            [OfMove($"the cluster finished {Doing(move.From, move.To)}", move.To == NodeId.None ? "the other replicas have agreed" : $"node {move.To} has caught up", name, partition, move.From, move.To)],
+            [OfReassignment($"the cluster finished {DescribeReassignment(move.From, move.To)}", move.To == NodeId.None ? "the other replicas have agreed" : $"node {move.To} has caught up", name, partition, move.From, move.To)],
         NodeStarted { IsEmpty: true } started => OfEmptied(new NodeId(started.Node), image.Topics.Values.SelectMany(
             topic => topic.Partitions, (topic, partition) => (new TopicPartition(topic.Name, partition.Number), partition))),
         ReplicasEmptied emptied => emptied.Replicas.GroupBy(replica => new NodeId(replica.Node)).SelectMany(replicas =>
@@ -101,19 +101,19 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
                 return [];    // reported already, with the node that went offline
             }
 
-            return [Told(EventKinds.Election, $"no node leads {Partitions}", $"node {partition.Leader}, the previous leader, cannot reach a majority of the replicas, or they have lost their data", partition.Leader.Value)];
+            return [EventOf(EventKinds.Election, $"no node leads {Partitions}", $"node {partition.Leader}, the previous leader, cannot reach a majority of the replicas, or they have lost their data", partition.Leader.Value)];
         }
 
         int[] before = [.. (partition.OutOfSync ?? []).Select(node => node.Value)];
         return
         [
             .. lagging.Nodes.Except(before).Where(node => image.IsOnline(new NodeId(node))).Select(node =>
-                Told(EventKinds.InSync, $"node {node} fell out of sync in {Partitions}", $"it was unresponsive, or lagged behind the leader, node {partition.Leader}", node)),
+                EventOf(EventKinds.InSync, $"node {node} fell out of sync in {Partitions}", $"it was unresponsive, or lagged behind the leader, node {partition.Leader}", node)),
             .. before.Except(lagging.Nodes).Where(node => partition.Replicas.Contains(new NodeId(node))).Select(node =>
-                Told(EventKinds.InSync, $"node {node} is in sync again in {Partitions}", $"it has caught up with node {partition.Leader}", node)),
+                EventOf(EventKinds.InSync, $"node {node} is in sync again in {Partitions}", $"it has caught up with node {partition.Leader}", node)),
         ];
 
-        CausalEvent Told(string kind, string what, string cause, int node) => new(kind, what, cause) { Partitions = [name], Nodes = [node], Epoch = lagging.Epoch };
+        CausalEvent EventOf(string kind, string what, string cause, int node) => new(kind, what, cause) { Partitions = [name], Nodes = [node], Epoch = lagging.Epoch };
     }
 
     private static IEnumerable<CausalEvent> OfEmptied(NodeId node, IEnumerable<(TopicPartition Name, PartitionImage Image)> partitions)
@@ -145,7 +145,7 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
             null => "internal topics follow the default replication factor",
             _ => $"node {from} holds more replicas than node {to}",
         };
-        return [OfMove($"the cluster began {Doing(from, to)}", cause, name, partition, from, to)];
+        return [OfReassignment($"the cluster began {DescribeReassignment(from, to)}", cause, name, partition, from, to)];
     }
 
     private IEnumerable<CausalEvent> OfRemaining(RemainingReplica remaining) => Find(remaining.TopicId, remaining.Partition) is not var (name, partition) ? [] :
@@ -168,14 +168,14 @@ internal sealed class MetadataHistory(ClusterImage image, NodeId leader)
 
     private static CausalEvent OfNode(NodeImage node, string what, string cause) => new(EventKinds.Node, $"node {node.Id} {what}", cause) { Nodes = [node.Id.Value] };
 
-    private static CausalEvent OfMove(string what, string cause, TopicPartition name, PartitionImage partition, NodeId from, NodeId to) => new(EventKinds.Move, what, cause)
+    private static CausalEvent OfReassignment(string what, string cause, TopicPartition name, PartitionImage partition, NodeId from, NodeId to) => new(EventKinds.Move, what, cause)
     {
         Partitions = [name],
         Nodes = [.. new[] { from, to }.Where(node => node != NodeId.None).Select(node => node.Value).Distinct()],
         Epoch = partition.Epoch.Value,
     };
 
-    private static string Doing(NodeId from, NodeId to) =>
+    private static string DescribeReassignment(NodeId from, NodeId to) =>
         from == NodeId.None || from == to ? $"copying {Partitions} to node {to}"
         : to == NodeId.None ? $"removing {Partitions} from node {from}"
         : $"moving {Partitions} from node {from} to node {to}";

@@ -19,18 +19,18 @@ namespace ActorBroker.Controller;
 internal sealed class MetadataLeader : IMetadataLeader
 {
     /// <summary>In Raft ticks: two and a half heartbeat intervals.</summary>
-    private const int TicksHeard = 5;
+    private const int ResponsiveTicks = 5;
 
     private readonly MetadataLog _metadata;
     private readonly Func<TimeSpan> _now;
     private readonly TopicCommands _topics;
     private readonly NodeRegistry _registry;
     private readonly IsrManager _isr;
-    private readonly MoveKeeper _moves;
-    private readonly LossKeeper _losses;
-    private readonly VoterKeeper _voters;
-    private readonly QuotaKeeper _quotas;
-    private readonly AccessKeeper _access;
+    private readonly ReassignmentManager _reassignments;
+    private readonly UncleanElectionManager _uncleanElections;
+    private readonly QuorumManager _voters;
+    private readonly QuotaCommands _quotas;
+    private readonly SecurityCommands _access;
     private readonly CommandExecutor _commands;
     private readonly QuorumProgress _progress;
 
@@ -38,16 +38,16 @@ internal sealed class MetadataLeader : IMetadataLeader
         MetadataLog metadata, ControllerSettings settings, ClusterPeers peers, ILoggingAdapter log, Func<TimeSpan> now, IActorRef self)
     {
         (_metadata, Settings, Peers, Log, _now) = (metadata, settings, peers, log, now);
-        _commands = new CommandExecutor(metadata, now, self, Carry);
+        _commands = new CommandExecutor(metadata, now, self, Execute);
         _progress = new QuorumProgress(metadata.Replica);
         _topics = new TopicCommands(this);
         _registry = new NodeRegistry(this, () => StoredMembership.Of(new MembershipAt(-1, -1, metadata.Replica.Membership)));
         _isr = new IsrManager(this, AwaitsVote);
-        _moves = new MoveKeeper(this);
-        _losses = new LossKeeper(this);
-        _voters = new VoterKeeper(this);
-        _quotas = new QuotaKeeper(this);
-        _access = new AccessKeeper(this);
+        _reassignments = new ReassignmentManager(this);
+        _uncleanElections = new UncleanElectionManager(this);
+        _voters = new QuorumManager(this);
+        _quotas = new QuotaCommands(this);
+        _access = new SecurityCommands(this);
     }
 
     public ControllerSettings Settings { get; }
@@ -62,13 +62,13 @@ internal sealed class MetadataLeader : IMetadataLeader
 
     public TimeSpan Now => _now();
 
-    public bool IsHeard(NodeId node)
+    public bool IsResponsive(NodeId node)
     {
         foreach (var follower in _metadata.Replica.Followers)
         {
             if (follower.Id.Node == node.Value)
             {
-                return follower.SilentTicks <= TicksHeard;
+                return follower.SilentTicks <= ResponsiveTicks;
             }
         }
 
@@ -100,7 +100,7 @@ internal sealed class MetadataLeader : IMetadataLeader
     /// <summary>Takes a command, which its node may have sent before.</summary>
     public void Handle(ForwardedCommand forwarded, IActorRef link) => _commands.Handle(forwarded, link);
 
-    private void Carry(IControllerCommand command, CommandSender sender)
+    private void Execute(IControllerCommand command, CommandSender sender)
     {
         switch (command)
         {
@@ -120,7 +120,7 @@ internal sealed class MetadataLeader : IMetadataLeader
                 _topics.ReserveProducerId(reserve, sender);
                 break;
             case MovePartitions move:
-                _moves.Move(move, sender, _topics.WrongReplicas);
+                _reassignments.Reassign(move, sender, _topics.WrongReplicas);
                 break;
             case DrainNode drain:
                 _registry.Drain(drain, sender);
@@ -129,10 +129,10 @@ internal sealed class MetadataLeader : IMetadataLeader
                 _registry.Throttle(throttle, sender);
                 break;
             case ElectRemaining elect:
-                _losses.Elect(elect, sender);
+                _uncleanElections.Elect(elect, sender);
                 break;
             case RemoveNode remove:
-                _losses.Remove(remove, sender);
+                _uncleanElections.Remove(remove, sender);
                 break;
             case ChangeQuota change:
                 _quotas.Change(change, sender);
@@ -171,12 +171,12 @@ internal sealed class MetadataLeader : IMetadataLeader
 
     public void OnReplicaEmptied(ReportReplicaEmptied report) => _isr.OnEmptied(report);
 
-    public void OnMoveReady(ReportMoveReady ready) => _moves.OnReady(ready);
+    public void OnReassignmentReady(ReportReassignmentReady ready) => _reassignments.OnReady(ready);
 
-    public void OnReplicaLost(ReportReplicaLost lost) => _moves.OnLost(lost);
+    public void OnReplicaLost(ReportReplicaLost lost) => _reassignments.OnLost(lost);
 
     /// <summary>Transfers metadata leadership to another voter, if possible, before this node stops.</summary>
-    public void HandOver()
+    public void TransferLeadership()
     {
         if (_voters.Successor(_metadata.Replica) is { } successor)
         {
@@ -192,8 +192,8 @@ internal sealed class MetadataLeader : IMetadataLeader
         _registry.OnTick();
         _registry.RaiseClusterVersion();
         _isr.OnTick();
-        _moves.OnTick();
-        _losses.OnTick();
+        _reassignments.OnTick();
+        _uncleanElections.OnTick();
         _metadata.Do(replica =>
         {
             if (replica.IsLeader && _voters.Next(replica) is { } change && replica.Change(change) == ChangeOutcome.Accepted)
@@ -207,11 +207,11 @@ internal sealed class MetadataLeader : IMetadataLeader
     {
         _commands.Abandon();
         _topics.Abandon();
-        _moves.Abandon();
+        _reassignments.Abandon();
     }
 
     private bool AwaitsVote(NodeId node) =>
-        !_metadata.Replica.IsMembershipCommitted || VoterKeeper.AwaitsVote(node, _metadata.Replica.Membership, Tip.Image);
+        !_metadata.Replica.IsMembershipCommitted || QuorumManager.AwaitsVote(node, _metadata.Replica.Membership, Tip.Image);
 
     private static string Text(ChangeKind kind) => kind switch
     {

@@ -14,7 +14,7 @@ internal sealed record RaftEnvelope(Guid ClusterId, RaftMessage Message) : IHasB
     public byte[] Bytes { get; init; } = [];
 }
 
-/// <summary>Command to the metadata leader, from any node. Answered by <see cref="CommandAnswered"/>.</summary>
+/// <summary>Command to the metadata leader, from any node. Answered by <see cref="CommandResponded"/>.</summary>
 /// <param name="Origin">Identifies the sender's process, and with <paramref name="Call"/> the command. Empty up to release 1.0.0.</param>
 /// <param name="RetrySince">An earlier attempt may be in the metadata log from this offset on. Null for the first attempt.</param>
 internal sealed record ForwardedCommand(
@@ -26,7 +26,7 @@ internal sealed record ForwardedCommand(
 
 /// <summary>Carries the reply to a forwarded command.</summary>
 /// <param name="Version">Images from this version on show the command's effect.</param>
-internal sealed record CommandAnswered(
+internal sealed record CommandResponded(
     [property: JsonPropertyName("Call")] long Call,
     [property: JsonPropertyName("Version")] long Version,
     [property: JsonPropertyName("Reply")] IReply Reply) : IPeerMessage;
@@ -50,7 +50,7 @@ internal sealed record ReportReplicaEmptied(
     [property: JsonPropertyName("Epoch")] int Epoch) : IPeerMessage;
 
 /// <summary>Event: a partition's Raft group has the members that its reassignment requires. Repeated until the image shows it.</summary>
-internal sealed record ReportMoveReady([property: JsonPropertyName("Move")] MoveFinished Move) : IPeerMessage;
+internal sealed record ReportReassignmentReady([property: JsonPropertyName("Move")] MoveFinished Move) : IPeerMessage;
 
 /// <summary>Event: a node has lost its replica of a partition. Repeated until a reassignment rebuilds it.</summary>
 internal sealed record ReportReplicaLost(

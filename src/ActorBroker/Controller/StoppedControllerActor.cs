@@ -21,7 +21,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
     private readonly LocalNode _node;
     private readonly PeerLinks _links;
     private readonly TransferBackoff _backoff = new();
-    private readonly ImageHosting _hosting;
+    private readonly PartitionAssignmentPublisher _hosting;
     private readonly MetadataObserver _observer;
     private (IActorRef Link, long HeardAt)? _metadataLeader;
 
@@ -29,14 +29,14 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
     {
         (_settings, _node) = (settings, node);
         _links = new PeerLinks(Context.System, Self, node.Transport, new ClusterPeers(Address.Parse(settings.Node.AkkaAddress)));
-        _hosting = new ImageHosting(node.Partitions, Self);
+        _hosting = new PartitionAssignmentPublisher(node.Partitions, Self);
         _observer = new MetadataObserver(node.Published, SendToLeader, () => node.Storage.Clock.GetElapsedTime(0), OnApplied);
 
         Receive<IControllerCommand>(Refuse);
         Receive<RetriedCommand>(retried => Refuse(retried.Command));
         Receive<PeersChanged>(_links.Update);
         Receive<ControllerDetached>(_ => _links.Reattach());
-        Receive<RegisterNode>(_ => Sender.Tell(new AskElsewhere(HasMetadata: true)));
+        Receive<RegisterNode>(_ => Sender.Tell(new RegistrationRedirected(HasMetadata: true)));
         Receive<RaftEnvelope>(OnRaft);
         Receive<LeaderElected>(TransferLeadership);
         Receive<CheckLeaderships>(_ => OnCheck());
@@ -44,7 +44,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         Receive<SnapshotPart>(_observer.OnSnapshotPart);
         Receive<TopicDropped>(dropped => _hosting.Dropped(dropped.TopicId));
         Receive<GroupChanged>(done => SendToLeader(
-            new ReportMoveReady(new MoveFinished(done.TopicId, done.Partition, done.Move, done.Epoch, settings.Node.Id.Value))));
+            new ReportReassignmentReady(new MoveFinished(done.TopicId, done.Partition, done.Move, done.Epoch, settings.Node.Id.Value))));
 
         // Under a 1.0.0 leader, this node can be appointed the first leader of a partition that it never learns of. The other replicas
         // wait for it, quiesced, until their session with this node ends.
@@ -60,7 +60,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
 
     /// <summary>Null while no metadata leader is known. The other nodes' images do not change then either.</summary>
     private IActorRef? MetadataLeader =>
-        _metadataLeader is var (link, heardAt) && _node.Storage.Clock.GetElapsedTime(heardAt) < _settings.Timing.MetadataLeaderSilence
+        _metadataLeader is var (link, lastContact) && _node.Storage.Clock.GetElapsedTime(lastContact) < _settings.Timing.MetadataLeaderSilence
             ? link
             : null;
 
@@ -128,7 +128,7 @@ internal sealed class StoppedControllerActor : ReceiveActor, IWithTimers
         if (others.Length > 0 && MetadataLeader is not null && _backoff.TryAttempt(name, led.Epoch, _node.Storage.Clock.GetElapsedTime(0)))
         {
             // At random, so that a retry can choose another replica than one that lags or has failed.
-            _node.Partitions.Tell(new HandOverPartition(topicId, name.Partition, others[_settings.Random.Next(others.Length)]));
+            _node.Partitions.Tell(new TransferPartitionLeadership(topicId, name.Partition, others[_settings.Random.Next(others.Length)]));
         }
     }
 

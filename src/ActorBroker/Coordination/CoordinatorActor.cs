@@ -15,7 +15,7 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
     private const int LoadBytes = 256 * ByteSizes.KiB;
     private const int StashMax = 10_000;
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(30);
 
     private Offset _loadFrom;
@@ -114,14 +114,14 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
         Receive<LoadTick>(_ => LoadFromStart());
         Receive<Fetched>(fetched => fetched.Id == _loadId, OnLoaded);
         Receive<FetchRefused>(refused => refused.Id == _loadId, OnLoadRefused);
-        Receive<OffsetFound>(found => found.Id == _loadId, found => ReadOn(found.Offset));
-        Receive<IReply>(reply => reply is Appended or AppendRefused && Records.HasAbandonedWrites, OnAbandonedWriteAnswered);
+        Receive<OffsetFound>(found => found.Id == _loadId, found => ReadFrom(found.Offset));
+        Receive<IReply>(reply => reply is Appended or AppendRefused && Records.HasAbandonedWrites, OnAbandonedWriteResponded);
         Receive<Resign>(_ => OnResign());
         DropLateReads();
         ReceiveAny(HoldCommand);
     }
 
-    private void OnAbandonedWriteAnswered(IReply reply)
+    private void OnAbandonedWriteResponded(IReply reply)
     {
         Records.OnWritten(reply.Id.Call, new StateWritten(Offset.None));
         if (!Records.HasAbandonedWrites)
@@ -221,10 +221,10 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
         }
 
         // The timer also retries a request that gets no response.
-        Timers.StartSingleTimer(nameof(LoadTick), new LoadTick(), _isReading ? AnswerTimeout : RetryInterval);
+        Timers.StartSingleTimer(nameof(LoadTick), new LoadTick(), _isReading ? ResponseTimeout : RetryInterval);
     }
 
-    private void ReadOn(Offset from)
+    private void ReadFrom(Offset from)
     {
         _loadFrom = from;
         Timers.StartSingleTimer(nameof(LoadTick), new LoadTick(), ReadTimeout);
@@ -255,11 +255,11 @@ internal abstract class CoordinatorActor : ReceiveActor, IWithTimers, IWithUnbou
                 Apply(batches.Current, _replay);
             }
 
-            _replay.Note(batches.Error, next);
+            _replay.RecordError(batches.Error, next);
             if (batches.Error == BatchError.None && next < fetched.HighWatermark)
             {
                 Check.That(next > _loadFrom);
-                ReadOn(next);
+                ReadFrom(next);
                 return;
             }
         }

@@ -29,8 +29,8 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
     {
         (Node, _topic, _partitions, Metadata, _directory) = (node, topic, partitions, metadata, directory);
         Receive<PrepareCoordinator>(OnPrepare);
-        Receive<TopicReady>(ready => ready.Id == default, _ => AnswerWaiting($"{topic} is not in this node's metadata yet"));
-        Receive<ControllerRefused>(refused => refused.Id == default, refused => AnswerWaiting(refused.Message));
+        Receive<TopicReady>(ready => ready.Id == default, _ => RespondToWaiting($"{topic} is not in this node's metadata yet"));
+        Receive<ControllerRefused>(refused => refused.Id == default, refused => RespondToWaiting(refused.Message));
         Receive<CheckTick>(_ => OnCheck());
     }
 
@@ -81,7 +81,7 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
                 return known.Actor;
             }
 
-            Dismiss(name.Partition, known);
+            StopCoordinator(name.Partition, known);
         }
 
         if (leader is null)
@@ -103,8 +103,8 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
 
     /// <summary>Sends a request to all coordinators on this node, and the merged response to the sender.</summary>
     /// <param name="join">Merges the responses. Its second argument is whether all coordinators responded.</param>
-    protected void AskAll<TAnswer>(object question, Func<IReadOnlyList<TAnswer>, bool, object> join)
-        where TAnswer : class
+    protected void AskAll<TResponse>(object request, Func<IReadOnlyList<TResponse>, bool, object> join)
+        where TResponse : class
     {
         var coordinators = CoordinateAll();
         if (coordinators.Length == 0)
@@ -115,10 +115,10 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
 
         // Sent by this actor, like Resign, so that no request reaches a coordinator after it has stopped.
         var (client, count) = (Sender, coordinators.Length);
-        var gathering = Context.ActorOf(Props.Create(() => new GatheringActor<TAnswer>(client, count, join)));
+        var gathering = Context.ActorOf(Props.Create(() => new GatheringActor<TResponse>(client, count, join)));
         foreach (var coordinator in coordinators)
         {
-            coordinator.Tell(question, gathering);
+            coordinator.Tell(request, gathering);
         }
     }
 
@@ -131,7 +131,7 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
     {
         if (Topic is { } topic)
         {
-            Answer(Sender, command, topic);
+            Respond(Sender, command, topic);
             return;
         }
 
@@ -144,13 +144,13 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
     }
 
     /// <param name="failure">The error to report if the topic still does not exist; another node may have created it.</param>
-    private void AnswerWaiting(string failure)
+    private void RespondToWaiting(string failure)
     {
         foreach (var (client, command) in _waiting)
         {
             if (Topic is { } topic)
             {
-                Answer(client, command, topic);
+                Respond(client, command, topic);
             }
             else
             {
@@ -162,7 +162,7 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Only the key's partition needs a leader.</summary>
-    private void Answer(IActorRef client, PrepareCoordinator command, TopicImage topic)
+    private void Respond(IActorRef client, PrepareCoordinator command, TopicImage topic)
     {
         var leader = LeaderOf(topic, command.Key);
         client.Tell(leader != NodeId.None
@@ -178,7 +178,7 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
         {
             if (!coordinator.Leader.IsSameTerm(LeaderHere(coordinator.Partition)))
             {
-                Dismiss(partition, coordinator);
+                StopCoordinator(partition, coordinator);
             }
         }
 
@@ -188,7 +188,7 @@ internal abstract class CoordinatorsActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void Dismiss(int partition, Coordinator coordinator)
+    private void StopCoordinator(int partition, Coordinator coordinator)
     {
         _coordinators.Remove(partition);
         coordinator.Actor.Tell(new Resign());

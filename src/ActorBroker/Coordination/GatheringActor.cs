@@ -3,31 +3,31 @@ using Akka.Actor;
 namespace ActorBroker.Coordination;
 
 /// <summary>Collects the responses of all coordinators on a node to one request, sends the merged response and stops.</summary>
-/// <typeparam name="TAnswer">The response of one coordinator.</typeparam>
-internal sealed class GatheringActor<TAnswer> : ReceiveActor
-    where TAnswer : class
+/// <typeparam name="TResponse">The response of one coordinator.</typeparam>
+internal sealed class GatheringActor<TResponse> : ReceiveActor
+    where TResponse : class
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
-    private readonly List<TAnswer> _answers = [];
+    private readonly List<TResponse> _responses = [];
 
     /// <param name="coordinators">The number of expected responses.</param>
     /// <param name="join">Merges the responses. Its second argument is whether all arrived.</param>
-    public GatheringActor(IActorRef client, int coordinators, Func<IReadOnlyList<TAnswer>, bool, object> join)
+    public GatheringActor(IActorRef client, int coordinators, Func<IReadOnlyList<TResponse>, bool, object> join)
     {
         SetReceiveTimeout(Timeout);
-        Receive<TAnswer>(answer =>
+        Receive<TResponse>(response =>
         {
-            _answers.Add(answer);
-            if (_answers.Count == coordinators)
+            _responses.Add(response);
+            if (_responses.Count == coordinators)
             {
-                End(isWhole: true);
+                End(isComplete: true);
             }
         });
-        Receive<ReceiveTimeout>(_ => End(isWhole: false));
+        Receive<ReceiveTimeout>(_ => End(isComplete: false));
 
-        void End(bool isWhole)
+        void End(bool isComplete)
         {
-            client.Tell(join(_answers, isWhole));
+            client.Tell(join(_responses, isComplete));
             Context.Stop(Self);
         }
     }

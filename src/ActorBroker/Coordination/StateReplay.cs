@@ -31,10 +31,10 @@ internal sealed class StateReplay
             }
         }
 
-        Note(records.Error, batch.BaseOffset);
+        RecordError(records.Error, batch.BaseOffset);
     }
 
-    public void Note(BatchError error, Offset at)
+    public void RecordError(BatchError error, Offset at)
     {
         if (error != BatchError.None)
         {

@@ -14,7 +14,7 @@ namespace ActorBroker.Delays;
 internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
 {
     /// <summary>A call without a response is dropped after this time.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
 
     private readonly NodeId _node;
     private readonly TopicSettings _defaults;
@@ -34,9 +34,9 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
         (_node, _defaults, _metadata, _directory, _newId, _transport) = (node, defaults, metadata, directory, newId, transport);
         Receive<WriteDeadLetters>(OnWrite);
         Receive<PassDeadLetters>(OnPass);
-        Receive<DeadLettersPassed>(passed => Answer(passed.Call, passed.Problem));
-        Receive<Appended>(appended => Answer(appended.Id, null));
-        Receive<AppendRefused>(refused => Answer(refused.Id, $"the dead-letter topic rejected the batch: {refused.Error}"));
+        Receive<DeadLettersPassed>(passed => CompleteCall(passed.Call, passed.Problem));
+        Receive<Appended>(appended => CompleteCall(appended.Id, null));
+        Receive<AppendRefused>(refused => CompleteCall(refused.Id, $"the dead-letter topic rejected the batch: {refused.Error}"));
         Receive<CallExpired>(expired => _calls.Remove(expired.Call));
     }
 
@@ -96,11 +96,11 @@ internal sealed class DeadLettersActor : ReceiveActor, IWithTimers
         where T : notnull
     {
         _calls.Add(call, reply);
-        Timers.StartSingleTimer(call, new CallExpired(call), Patience);
+        Timers.StartSingleTimer(call, new CallExpired(call), CallTimeout);
         return call;
     }
 
-    private void Answer(object call, string? problem)
+    private void CompleteCall(object call, string? problem)
     {
         if (_calls.Remove(call, out var reply))
         {

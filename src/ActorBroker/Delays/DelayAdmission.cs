@@ -10,8 +10,8 @@ namespace ActorBroker.Delays;
 
 /// <summary>Splits the delayed records off a producer's batch, for every produce API.</summary>
 /// <param name="defaults">The node's topic defaults.</param>
-/// <param name="rights">The producer's permissions.</param>
-internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, TopicSettings defaults, ClientRights rights)
+/// <param name="permissions">The producer's permissions.</param>
+internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, TopicSettings defaults, ClientPermissions permissions)
 {
     /// <summary>Delayed records are stored uncompressed. A batch may hold this much, or the topic's batch limit if that is larger.</summary>
     private const int HeldBytesMax = 16 * ByteSizes.MiB;
@@ -27,13 +27,13 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
     public DelayRefusal? Split(TopicPartition partition, TopicSettings topic, BatchView batch, long nowMs, int roomBytes, out SplitBatch? split)
     {
         split = null;
-        if (topic.Delivery.IsRetry && WhyNoRetry(partition) is { } noRetry)
+        if (topic.Delivery.IsRetry && CheckRetryTopic(partition) is { } noRetry)
         {
             return noRetry;
         }
 
         using var records = new RecordReader(batch);
-        if (topic.Delivery is { DelayMs: 0, IsRetry: false } && !DeliveryWishes.AreIn(records))
+        if (topic.Delivery is { DelayMs: 0, IsRetry: false } && !RecordDeliveryOptions.AreIn(records))
         {
             return null;    // the header scan had a false positive
         }
@@ -43,7 +43,7 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
         (rest.Codec, rest.DeleteHorizon) = (topic.Compression ?? batch.Codec, null);
         foreach (var record in records)
         {
-            if (rules.Judge(record, out var hold) is { } reason)
+            if (rules.Evaluate(record, out var hold) is { } reason)
             {
                 return new DelayRefusal(ErrorCode.InvalidRecord, $"{partition}: record {record.OffsetDelta} of the batch {reason}", record.OffsetDelta);
             }
@@ -63,7 +63,7 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
             }
         }
 
-        if (WhyNotYet(partition) is { } notYet)
+        if (CheckNodeVersions(partition) is { } notYet)
         {
             return notYet;
         }
@@ -85,14 +85,14 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
     }
 
     /// <summary>Records of a retry topic may end up in its dead-letter topic, so the producer needs write permission for both.</summary>
-    private DelayRefusal? WhyNoRetry(TopicPartition partition)
+    private DelayRefusal? CheckRetryTopic(TopicPartition partition)
     {
         var partner = RetryTopics.DeadLettersOf(RetryTopics.GroupOf(partition.Topic) ?? "");
-        if (!rights.Allows(AccessOperation.Write, ResourceKind.Topic, partner))
+        if (!permissions.Allows(AccessOperation.Write, ResourceKind.Topic, partner))
         {
             return new DelayRefusal(
                 ErrorCode.TopicAuthorizationFailed,
-                $"{rights.User} is not allowed to: Write Topic {partner}, where records of {partition.Topic} go after the last attempt");
+                $"{permissions.User} is not allowed to: Write Topic {partner}, where records of {partition.Topic} go after the last attempt");
         }
 
         var reason = RetryPartner.WhyNot(partition.Topic, metadata.Current, defaults);
@@ -100,7 +100,7 @@ internal readonly struct DelayAdmission(NodeId self, IClusterMetadata metadata, 
     }
 
     /// <summary>An older node would replicate the records, but never release them as leader.</summary>
-    private DelayRefusal? WhyNotYet(TopicPartition partition)
+    private DelayRefusal? CheckNodeVersions(TopicPartition partition)
     {
         var image = metadata.Current;
         foreach (var node in image.OnlineNodes)

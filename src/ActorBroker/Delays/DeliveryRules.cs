@@ -3,7 +3,7 @@ using System.Text;
 using ActorBroker.Log;
 using ActorBroker.Messages.Delivery;
 using ActorBroker.Topics;
-using static ActorBroker.Delays.DeliveryWishes;
+using static ActorBroker.Delays.RecordDeliveryOptions;
 
 namespace ActorBroker.Delays;
 
@@ -42,47 +42,47 @@ internal sealed class DeliveryRules
 
     /// <param name="hold">Null if the record is not delayed.</param>
     /// <returns>The rejection reason, worded to follow "the record"; null if it is accepted.</returns>
-    public string? Judge(Record record, out Hold? hold)
+    public string? Evaluate(Record record, out Hold? hold)
     {
         (hold, _isDeadLetter) = (null, false);
-        var wishes = new DeliveryWishes(record);
-        if (ReadTimes(wishes, out var atMs, out var afterMs) is { } wrong)
+        var options = new RecordDeliveryOptions(record);
+        if (ReadTimes(options, out var atMs, out var afterMs) is { } wrong)
         {
             return wrong;
         }
 
-        if (wishes.Cancels && record.Key.IsNull)
+        if (options.Cancels && record.Key.IsNull)
         {
             return $"has {DeliveryHeaders.Cancel} and no key: records are cancelled by their key";
         }
 
-        var delayMs = wishes.After.IsNull && _settings.DelayMs == 0 ? Hold.NoDelay : Math.Max(afterMs, _settings.DelayMs);
-        var asked = new Hold(Destination.Partition, atMs, delayMs, wishes.Cancels);
-        if (wishes is { Cancels: true, HasTime: false })
+        var delayMs = options.After.IsNull && _settings.DelayMs == 0 ? Hold.NoDelay : Math.Max(afterMs, _settings.DelayMs);
+        var requested = new Hold(Destination.Partition, atMs, delayMs, options.Cancels);
+        if (options is { Cancels: true, HasTime: false })
         {
-            hold = asked with { Destination = Destination.Nowhere };
+            hold = requested with { Destination = Destination.Nowhere };
         }
         else if (_settings.IsRetry)
         {
-            return JudgeRetry(wishes, asked, out hold);
+            return EvaluateRetry(options, requested, out hold);
         }
-        else if (wishes.HasTime || _settings.DelayMs > 0)
+        else if (options.HasTime || _settings.DelayMs > 0)
         {
-            hold = asked;
+            hold = requested;
         }
 
         return null;
     }
 
-    private string? ReadTimes(in DeliveryWishes wishes, out long atMs, out long afterMs)
+    private string? ReadTimes(in RecordDeliveryOptions options, out long atMs, out long afterMs)
     {
-        var isTime = TryParse(wishes.At, DeliveryTimes.TryParseTime, out atMs);
-        var isDuration = TryParse(wishes.After, DeliveryTimes.TryParseDuration, out afterMs);
-        return !isTime ? $"has {DeliveryHeaders.At}={Shown(wishes.At)}: it must be milliseconds since 1970, or a time with its zone, as in 2026-12-24T18:00:00Z"
-            : !isDuration ? $"has {DeliveryHeaders.After}={Shown(wishes.After)}: it must be milliseconds, or a whole number with ms, s, m, h or d, as in 30s"
-            : LooksLikeSeconds(atMs) && !LooksLikeSeconds(_nowMs) ? $"has {DeliveryHeaders.At}={Shown(wishes.At)}, which is in 1970: it must be milliseconds, and not seconds"
-            : afterMs > _settings.DelayMaxMs ? TooLong(DeliveryHeaders.After, wishes.After)
-            : atMs - _nowMs > _settings.DelayMaxMs ? TooLong(DeliveryHeaders.At, wishes.At)
+        var isTime = TryParse(options.At, DeliveryTimes.TryParseTime, out atMs);
+        var isDuration = TryParse(options.After, DeliveryTimes.TryParseDuration, out afterMs);
+        return !isTime ? $"has {DeliveryHeaders.At}={Sanitize(options.At)}: it must be milliseconds since 1970, or a time with its zone, as in 2026-12-24T18:00:00Z"
+            : !isDuration ? $"has {DeliveryHeaders.After}={Sanitize(options.After)}: it must be milliseconds, or a whole number with ms, s, m, h or d, as in 30s"
+            : LooksLikeSeconds(atMs) && !LooksLikeSeconds(_nowMs) ? $"has {DeliveryHeaders.At}={Sanitize(options.At)}, which is in 1970: it must be milliseconds, and not seconds"
+            : afterMs > _settings.DelayMaxMs ? TooLong(DeliveryHeaders.After, options.After)
+            : atMs - _nowMs > _settings.DelayMaxMs ? TooLong(DeliveryHeaders.At, options.At)
             : null;
     }
 
@@ -90,46 +90,46 @@ internal sealed class DeliveryRules
     private static bool LooksLikeSeconds(long ms) => ms is >= 1_000_000_000 and < 10_000_000_000;
 
     private string TooLong(string name, NullableBytes value) =>
-        $"has {name}={Shown(value)}, and may wait {DeliveryTimes.Format(_settings.DelayMaxMs)} at most ({DeliverySettingNames.DelayMax}); the broker's clock says {_nowMs}";
+        $"has {name}={Sanitize(value)}, and may wait {DeliveryTimes.Format(_settings.DelayMaxMs)} at most ({DeliverySettingNames.DelayMax}); the broker's clock says {_nowMs}";
 
-    private string? JudgeRetry(in DeliveryWishes wishes, Hold asked, out Hold? hold)
+    private string? EvaluateRetry(in RecordDeliveryOptions options, Hold requested, out Hold? hold)
     {
         hold = null;
         var attempt = 0;
-        if (!wishes.Attempt.IsNull && (!int.TryParse(wishes.Attempt.Span, NumberStyles.None, CultureInfo.InvariantCulture, out attempt) || attempt == int.MaxValue))
+        if (!options.Attempt.IsNull && (!int.TryParse(options.Attempt.Span, NumberStyles.None, CultureInfo.InvariantCulture, out attempt) || attempt == int.MaxValue))
         {
-            return $"has {RetryHeaders.Attempt}={Shown(wishes.Attempt)}: it must be the number that the broker gave it, or missing";
+            return $"has {RetryHeaders.Attempt}={Sanitize(options.Attempt)}: it must be the number that the broker gave it, or missing";
         }
 
-        if (wishes.DeadLetterOf.Span.SequenceEqual(_group))
+        if (options.DeadLetterOf.Span.SequenceEqual(_group))
         {
             return $"is a dead letter of this group, and would loop forever between it and {_topic}: to replay it, remove its {DeadLetterHeaders.Prefix}* headers";
         }
 
-        if (wishes.GivesUp || attempt >= _retryDelaysMs.Length)
+        if (options.GivesUp || attempt >= _retryDelaysMs.Length)
         {
-            MakeDeadLetter(wishes, attempt + 1);
-            hold = new Hold(Destination.DeadLetters, 0, Hold.NoDelay, asked.Cancels);
+            MakeDeadLetter(options, attempt + 1);
+            hold = new Hold(Destination.DeadLetters, 0, Hold.NoDelay, requested.Cancels);
         }
         else
         {
             AddHeader(AttemptName, attempt + 1, default);
-            hold = wishes.HasTime ? asked : asked with { AfterMs = Math.Max(asked.AfterMs, _retryDelaysMs[attempt]) };
+            hold = options.HasTime ? requested : requested with { AfterMs = Math.Max(requested.AfterMs, _retryDelaysMs[attempt]) };
         }
 
         return null;
     }
 
-    private void MakeDeadLetter(in DeliveryWishes wishes, int tries)
+    private void MakeDeadLetter(in RecordDeliveryOptions options, int tries)
     {
         _isDeadLetter = true;
-        Headers.Add(ReasonName, !wishes.Reason.IsNull ? wishes.Reason.Span : wishes.GivesUp ? "given up by its consumer"u8 : "no attempt is left"u8);
-        Headers.Add(OriginName, wishes.Origin.IsNull ? _topicName : wishes.Origin.Span);
+        Headers.Add(ReasonName, !options.Reason.IsNull ? options.Reason.Span : options.GivesUp ? "given up by its consumer"u8 : "no attempt is left"u8);
+        Headers.Add(OriginName, options.Origin.IsNull ? _topicName : options.Origin.Span);
         AddHeader(TriesName, tries, default);
         AddHeader(TimeName, DateTimeOffset.FromUnixTimeMilliseconds(_nowMs), "O");
-        if (!wishes.Exception.IsNull)
+        if (!options.Exception.IsNull)
         {
-            Headers.Add(ExceptionName, wishes.Exception);
+            Headers.Add(ExceptionName, options.Exception);
         }
 
         Headers.Add(GroupName, _group);
@@ -156,7 +156,7 @@ internal sealed class DeliveryRules
     }
 
     /// <summary>Truncates and sanitizes an untrusted header value for error messages and the log.</summary>
-    private static string Shown(NullableBytes value)
+    private static string Sanitize(NullableBytes value)
     {
         var shown = value.Span[..Math.Min(value.Span.Length, DeliveryTimes.LengthMax)].ToArray();
         return $"'{string.Concat(shown.Select(each => each is >= 0x20 and < 0x7f ? (char)each : '?'))}{(shown.Length < value.Span.Length ? "…" : "")}'";

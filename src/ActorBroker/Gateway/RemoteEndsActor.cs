@@ -11,24 +11,24 @@ internal sealed record FindEnds(IReadOnlyDictionary<(Guid TopicId, int Partition
 internal sealed class RemoteEndsActor : ReceiveActor, IWithTimers
 {
     /// <summary>A fraction of the gateway's request limit (broker.gateway.requests-max).</summary>
-    private const int AskedMax = 50;
+    private const int InFlightMax = 50;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
     private readonly RemoteEnds _ends;
-    private readonly IActorRef _door;
-    private readonly Dictionary<long, (Guid TopicId, int Partition)> _asked = [];
+    private readonly IActorRef _gateway;
+    private readonly Dictionary<long, (Guid TopicId, int Partition)> _inFlight = [];
     private readonly Queue<((Guid TopicId, int Partition) Key, TopicPartition Name)> _waiting = [];
-    private long _questions;
+    private long _lastRequestId;
 
-    public RemoteEndsActor(RemoteEnds ends, IActorRef door)
+    public RemoteEndsActor(RemoteEnds ends, IActorRef gateway)
     {
-        (_ends, _door) = (ends, door);
+        (_ends, _gateway) = (ends, gateway);
         Receive<FindEnds>(OnFind);
-        Receive<Records>(answer => OnAnswer(answer.Correlation, answer.End));
-        Receive<ReadFailed>(answer => OnAnswer(answer.Correlation, null));
+        Receive<Records>(response => OnResponse(response.Correlation, response.End));
+        Receive<ReadFailed>(response => OnResponse(response.Correlation, null));
         Receive<GiveUpTick>(_ =>
         {
-            _asked.Clear();
+            _inFlight.Clear();
             _waiting.Clear();
         });
     }
@@ -37,7 +37,7 @@ internal sealed class RemoteEndsActor : ReceiveActor, IWithTimers
 
     private void OnFind(FindEnds command)
     {
-        if (_asked.Count > 0)
+        if (_inFlight.Count > 0)
         {
             return;    // the previous round is still running
         }
@@ -48,29 +48,29 @@ internal sealed class RemoteEndsActor : ReceiveActor, IWithTimers
             _waiting.Enqueue((key, name));
         }
 
-        Timers.StartSingleTimer(nameof(GiveUpTick), new GiveUpTick(), Patience);
-        AskMore();
+        Timers.StartSingleTimer(nameof(GiveUpTick), new GiveUpTick(), TimeLimit);
+        SendMore();
     }
 
-    private void OnAnswer(long question, long? end)
+    private void OnResponse(long request, long? end)
     {
-        if (_asked.Remove(question, out var partition))
+        if (_inFlight.Remove(request, out var partition))
         {
             if (end is { } known)
             {
                 _ends.Set(partition, known);
             }
 
-            AskMore();
+            SendMore();
         }
     }
 
-    private void AskMore()
+    private void SendMore()
     {
-        while (_asked.Count < AskedMax && _waiting.TryDequeue(out var next))
+        while (_inFlight.Count < InFlightMax && _waiting.TryDequeue(out var next))
         {
-            _asked.Add(++_questions, next.Key);
-            _door.Tell(new Read(next.Name.Topic, next.Name.Partition, Read.Latest, BytesMax: 0) { Correlation = _questions }, Self);
+            _inFlight.Add(++_lastRequestId, next.Key);
+            _gateway.Tell(new Read(next.Name.Topic, next.Name.Partition, Read.Latest, BytesMax: 0) { Correlation = _lastRequestId }, Self);
         }
     }
 

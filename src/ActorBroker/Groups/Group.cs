@@ -127,7 +127,7 @@ internal sealed class Group(string id, GroupSettings settings)
                 other.Assignment = assignment;
             }
 
-            History?.Settled();
+            History?.ClearCauses();
             MustStore = true;
         }
     }
@@ -145,7 +145,7 @@ internal sealed class Group(string id, GroupSettings settings)
         _mustStoreAgain = false;
         if (State == GroupState.Stable && !MustStore)
         {
-            AnswerReturned(isStored, now);
+            CompleteStaticRejoins(isStored, now);
         }
 
         if (State != GroupState.CompletingRebalance)
@@ -155,15 +155,15 @@ internal sealed class Group(string id, GroupSettings settings)
 
         if (!isStored)
         {
-            AnswerSyncs(GroupError.CoordinatorNotAvailable, now);
-            History?.Because("its assignment could not be stored");
+            CompleteSyncs(GroupError.CoordinatorNotAvailable, now);
+            History?.AddCause("its assignment could not be stored");
             PrepareRebalance(now);
             return;
         }
 
         State = GroupState.Stable;
         _rebalanceEndsAt = long.MaxValue;
-        AnswerSyncs(GroupError.None, now);
+        CompleteSyncs(GroupError.None, now);
     }
 
     public GroupError Heartbeat(GroupHeartbeat heartbeat, long now)
@@ -180,7 +180,7 @@ internal sealed class Group(string id, GroupSettings settings)
         }
 
         var member = _members.Find(heartbeat.MemberId)!;
-        member.HeardFrom = heartbeat.ClientHost ?? member.HeardFrom;
+        member.LastHeartbeatHost = heartbeat.ClientHost ?? member.LastHeartbeatHost;
         KeepAlive(member, now);
         return State == GroupState.PreparingRebalance ? GroupError.RebalanceInProgress : GroupError.None;
     }
@@ -213,7 +213,7 @@ internal sealed class Group(string id, GroupSettings settings)
             return GroupError.UnknownMember;
         }
 
-        History?.Left(member.Name, $"left{GroupHistory.Saying(leaving.Reason)}", PartitionsOf(member));
+        History?.Left(member.Name, $"left{GroupHistory.FormatReason(leaving.Reason)}", PartitionsOf(member));
         Remove(member);
         AfterRemoval(now);
         return GroupError.None;
@@ -255,7 +255,7 @@ internal sealed class Group(string id, GroupSettings settings)
         var dead = _members.Where(member => member.ExpiresAt <= now && member.WaitingJoin is null && member.WaitingSync is null).ToArray();
         foreach (var member in dead)
         {
-            History?.FellSilent(member.Name, member.SessionTimeout + TimeSpan.FromMilliseconds(now - member.ExpiresAt), PartitionsOf(member));
+            History?.SessionExpired(member.Name, member.SessionTimeout + TimeSpan.FromMilliseconds(now - member.ExpiresAt), PartitionsOf(member));
             Remove(member);
         }
 
@@ -282,11 +282,11 @@ internal sealed class Group(string id, GroupSettings settings)
     }
 
     /// <summary>Fails all pending JoinGroup and SyncGroup requests.</summary>
-    public void AnswerAll(GroupError error)
+    public void FailPendingRequests(GroupError error)
     {
         foreach (var member in _members)
         {
-            Answer(member, error);
+            FailPending(member, error);
         }
     }
 
@@ -341,7 +341,7 @@ internal sealed class Group(string id, GroupSettings settings)
     /// <summary>A static member rejoined with a new member ID (KIP-345). It keeps its assignment if its subscription is unchanged.</summary>
     private void ReplaceStatic(GroupMember old, string memberId, JoinGroup join, IActorRef client, long now)
     {
-        Answer(old, GroupError.FencedInstance);
+        FailPending(old, GroupError.FencedInstance);
         _members.Remove(old);
         var member = new GroupMember(memberId, join) { Assignment = old.Assignment, FormerId = old.Id, WaitingJoin = (client, join.Id) };
         _members.Add(member);
@@ -361,31 +361,31 @@ internal sealed class Group(string id, GroupSettings settings)
         }
         else
         {
-            History?.Because($"{member.Name} came back");
+            History?.AddCause($"{member.Name} came back");
             PrepareRebalance(now);
         }
     }
 
     /// <summary>Responds to rejoined static members only once their new IDs are stored: a coordinator that loaded the old IDs would fence them.</summary>
-    private void AnswerReturned(bool isStored, long now)
+    private void CompleteStaticRejoins(bool isStored, long now)
     {
         foreach (var member in _members)
         {
             if (!isStored)
             {
-                Answer(member, GroupError.CoordinatorNotAvailable);
+                FailPending(member, GroupError.CoordinatorNotAvailable);
             }
             else if (member.WaitingJoin is { } waiting)
             {
                 member.WaitingJoin = null;
                 KeepAlive(member, now);
-                Outbox.Add((waiting.Client, Returned(waiting.Id, member)));
+                Outbox.Add((waiting.Client, StaticRejoinResponse(waiting.Id, member)));
             }
         }
     }
 
     /// <summary>A rejoined leader stays leader, so that it notices new partitions, but skips the assignment (KIP-814). An older client cannot skip it, so it gets its former ID as the leader ID and acts as a follower.</summary>
-    private JoinedGroup Returned(RequestId id, GroupMember member) =>
+    private JoinedGroup StaticRejoinResponse(RequestId id, GroupMember member) =>
         member.Id != LeaderId ? Joined(id, member)
         : member.CanSkipAssignment ? Joined(id, member) with { SkipAssignment = true }
         : Joined(id, member) with { LeaderId = member.FormerId!, Members = [] };
@@ -416,7 +416,7 @@ internal sealed class Group(string id, GroupSettings settings)
         };
         if (!mayKeep && State != GroupState.PreparingRebalance)
         {
-            History?.Because($"{member.Name} {(member.ReadsTheSame(join) ? "asked for a rebalance" : "changed its subscription")}{GroupHistory.Saying(join.Reason)}");
+            History?.AddCause($"{member.Name} {(member.HasSameSubscription(join) ? "asked for a rebalance" : "changed its subscription")}{GroupHistory.FormatReason(join.Reason)}");
         }
 
         member.Update(join);
@@ -439,7 +439,7 @@ internal sealed class Group(string id, GroupSettings settings)
     {
         if (State != GroupState.PreparingRebalance)
         {
-            AnswerSyncs(GroupError.RebalanceInProgress, now);
+            CompleteSyncs(GroupError.RebalanceInProgress, now);
             History?.Rebalancing();
             var isFirst = State == GroupState.Empty;
             State = GroupState.PreparingRebalance;
@@ -525,14 +525,14 @@ internal sealed class Group(string id, GroupSettings settings)
     {
         foreach (var member in _members.Where(isLate).ToArray())
         {
-            History?.Left(member.Name, $"did not {duty} within {EventTrail.Seconds(_members.RebalanceTimeout)} of a rebalance (max.poll.interval.ms)", PartitionsOf(member));
+            History?.Left(member.Name, $"did not {duty} within {EventRecorder.Seconds(_members.RebalanceTimeout)} of a rebalance (max.poll.interval.ms)", PartitionsOf(member));
             Remove(member);
         }
     }
 
     private void Remove(GroupMember member)
     {
-        Answer(member, GroupError.UnknownMember);
+        FailPending(member, GroupError.UnknownMember);
         _members.Remove(member);
         if (LeaderId == member.Id)
         {
@@ -554,7 +554,7 @@ internal sealed class Group(string id, GroupSettings settings)
 
     private void BecomeEmpty()
     {
-        History?.Settled();
+        History?.ClearCauses();
         Generation++;
         State = GroupState.Empty;
         EmptySince = null;
@@ -566,7 +566,7 @@ internal sealed class Group(string id, GroupSettings settings)
     }
 
     /// <summary>Also renews the sessions, because members send no heartbeats while they wait.</summary>
-    private void AnswerSyncs(GroupError error, long now)
+    private void CompleteSyncs(GroupError error, long now)
     {
         foreach (var member in _members)
         {
@@ -581,7 +581,7 @@ internal sealed class Group(string id, GroupSettings settings)
         }
     }
 
-    private void Answer(GroupMember member, GroupError error)
+    private void FailPending(GroupMember member, GroupError error)
     {
         if (member.WaitingJoin is { } join)
         {

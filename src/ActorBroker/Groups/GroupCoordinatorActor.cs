@@ -23,7 +23,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     private readonly IActorRef _matcher = Context.ActorOf(Props.Create(() => new TopicMatcherActor()));
     private GroupTable _store;
     private GroupTransitions _transitions;
-    private ConsumerGroupKeeper _consumers;
+    private ConsumerGroupManager _consumers;
     private ShareGroupManager _shares;
     private bool _ticks;
 
@@ -35,8 +35,8 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         (_settings, _metadata) = (settings with { Metadata = metadata }, metadata);
         _store = new GroupTable(_settings);
         _transitions = new GroupTransitions(Records, Self);
-        _consumers = Keeper();
-        _shares = Shares();
+        _consumers = CreateConsumerGroupManager();
+        _shares = CreateShareGroupManager();
     }
 
     /// <summary>Monotonic time in milliseconds, for member timeouts.</summary>
@@ -48,17 +48,17 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         Timers.StartPeriodicTimer(nameof(ExpireOffsets), new ExpireOffsets(), _settings.OffsetsRetentionCheckInterval);
     }
 
-    protected override void PostStop() => _settings.Positions.Hide(Partition, _store);
+    protected override void PostStop() => _settings.OffsetCache.Unpublish(Partition, _store);
 
     protected override void Clear()
     {
-        AnswerWaiting(GroupError.CoordinatorNotAvailable);
+        FailPendingRequests(GroupError.CoordinatorNotAvailable);
         _storing.Clear();
-        _settings.Positions.Hide(Partition, _store);
+        _settings.OffsetCache.Unpublish(Partition, _store);
         _store = new GroupTable(_settings);
         _transitions = new GroupTransitions(Records, Self);
-        _consumers = Keeper();
-        _shares = Shares();
+        _consumers = CreateConsumerGroupManager();
+        _shares = CreateShareGroupManager();
     }
 
     protected override object? RefusalOf(object message, CoordinatorRefusal reason)
@@ -100,7 +100,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         Receive<ListGroups>(OnList);
         Receive<EndGroupTransaction>(OnEndTransaction);
         Receive<GroupTick>(_ => OnTick());
-        Receive<Terminated>(ended => _consumers.Lose(ended.ActorRef));
+        Receive<Terminated>(ended => _consumers.OnDisconnected(ended.ActorRef));
         Receive<ExpireOffsets>(_ => OnExpiry());
     }
 
@@ -118,7 +118,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
 
     protected override void Begin()
     {
-        _settings.Positions.Show(Partition, _store);
+        _settings.OffsetCache.Publish(Partition, _store);
         foreach (var group in _store.Groups)
         {
             group.Resume(Now);
@@ -133,7 +133,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
             history?.TakenOver(Partition);
         }
 
-        if (_store.Adopt(_metadata.Current))
+        if (_store.BackfillTopicIds(_metadata.Current))
         {
             WriteAgain();
         }
@@ -142,13 +142,13 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         EnsureTicks();
     }
 
-    protected override void End() => AnswerWaiting(GroupError.NotCoordinator);
+    protected override void End() => FailPendingRequests(GroupError.NotCoordinator);
 
-    private void AnswerWaiting(GroupError error)
+    private void FailPendingRequests(GroupError error)
     {
         foreach (var group in _store.Groups)
         {
-            group.AnswerAll(error);
+            group.FailPendingRequests(error);
             Send(group);
         }
 
@@ -333,13 +333,13 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         Delete(command.GroupId, [.. partitions], alsoGroup: true, error => client.Tell(new GroupAnswered(command.Id, error)));
     }
 
-    private void Delete(string group, ImmutableArray<TopicPartition> partitions, bool alsoGroup, Action<GroupError> answer)
+    private void Delete(string group, ImmutableArray<TopicPartition> partitions, bool alsoGroup, Action<GroupError> respond)
     {
         var tombstones = partitions.Select(partition => GroupRecords.OffsetKey(group, partition))
             .Concat(alsoGroup ? [GroupRecords.GroupKey(group), .. _consumers.KeysOf(group)] : []).Select(key => (key, (byte[]?)null));
         if (alsoGroup && (_transitions.Contains(group) || _consumers.HasUnsavedChanges(group)))
         {
-            answer(GroupError.CoordinatorLoading);
+            respond(GroupError.CoordinatorLoading);
         }
         else if (alsoGroup)
         {
@@ -347,7 +347,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
         }
         else if (partitions.IsEmpty)
         {
-            answer(GroupError.None);
+            respond(GroupError.None);
         }
         else
         {
@@ -367,7 +367,7 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
                 _store.Consumers.Forget(group);
             }
 
-            answer(isStored ? GroupError.None : GroupError.CoordinatorNotAvailable);
+            respond(isStored ? GroupError.None : GroupError.CoordinatorNotAvailable);
         }
     }
 
@@ -510,16 +510,16 @@ internal sealed class GroupCoordinatorActor : CoordinatorActor
     {
         OnTick();    // after a clock jump, member ids that have already expired would protect their group's offsets
         _shares.ForgetDeletedTopics();
-        foreach (var (group, positions, alsoGroup) in _store.Expired(_metadata.Current, UpkeepTime.Of(Clock).DeletionMs).ToArray())
+        foreach (var (group, partitions, alsoGroup) in _store.Expired(_metadata.Current, UpkeepTime.Of(Clock).DeletionMs).ToArray())
         {
-            Delete(group, positions, alsoGroup, _ => { });
+            Delete(group, partitions, alsoGroup, _ => { });
         }
     }
 
-    private ConsumerGroupKeeper Keeper() =>
+    private ConsumerGroupManager CreateConsumerGroupManager() =>
         new(_settings, _store, Records, _transitions, _metadata, new TopicPatterns(_matcher, Self), () => Now, () => WallNow);
 
-    private ShareGroupManager Shares() => new(_settings.Shares, _store, Records, _metadata, () => Now, Reload);
+    private ShareGroupManager CreateShareGroupManager() => new(_settings.Shares, _store, Records, _metadata, () => Now, Reload);
 
     private sealed record GroupTick;
 }

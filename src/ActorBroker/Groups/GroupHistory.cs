@@ -7,21 +7,21 @@ namespace ActorBroker.Groups;
 /// <param name="Host">The address and port of its last request.</param>
 internal readonly record struct MemberName(string Id, string? InstanceId, string ClientId, string Host)
 {
-    public string Address => EventTrail.AddressOf(Host);
+    public string Address => EventRecorder.AddressOf(Host);
 
     /// <summary>Prefers the configured instance ID or client ID to the generated member ID.</summary>
-    public override string ToString() => $"member {EventTrail.Short(InstanceId ?? (ClientId.Length > 0 ? ClientId : Id))}";
+    public override string ToString() => $"member {EventRecorder.Short(InstanceId ?? (ClientId.Length > 0 ? ClientId : Id))}";
 }
 
 /// <summary>Records the events of one group, in the same words for all protocols, and tracks the causes of its next rebalance.</summary>
 /// <remarks>Owner: the group.</remarks>
 /// <param name="epoch">The group's, or its generation.</param>
-internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epoch)
+internal sealed class GroupHistory(string group, EventRecorder trail, Func<int> epoch)
 {
     private const int CausesNamed = 3;
     private const string Partitions = CausalEvent.PartitionsMark;
 
-    private readonly string _name = EventTrail.Short(group);
+    private readonly string _name = EventRecorder.Short(group);
     private readonly List<string> _causes = [];
     private int _moreCauses;
 
@@ -30,10 +30,10 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
         : string.Join("; then ", _causes) + (_moreCauses > 0 ? $"; and {Words.Count(_moreCauses, "more change")}" : "");
 
     /// <summary>Formats the client's reason as the end of a sentence; empty if it gave none.</summary>
-    public static string Saying(string? reason) => string.IsNullOrEmpty(reason) ? "" : $", saying \"{EventTrail.Short(reason)}\"";
+    public static string FormatReason(string? reason) => string.IsNullOrEmpty(reason) ? "" : $", saying \"{EventRecorder.Short(reason)}\"";
 
     /// <summary>Adds a cause of the next rebalance.</summary>
-    public void Because(string cause)
+    public void AddCause(string cause)
     {
         if (_causes.Count < CausesNamed)
         {
@@ -46,7 +46,7 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
     }
 
     /// <summary>Clears the causes after an assignment, or when the group becomes empty.</summary>
-    public void Settled()
+    public void ClearCauses()
     {
         _causes.Clear();
         _moreCauses = 0;
@@ -55,7 +55,7 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
     public void Joined(MemberName member)
     {
         Add(EventKinds.MemberJoined, $"{member} joined {_name}", $"it sent a join request from {member.Address}", member);
-        Because($"{member} joined");
+        AddCause($"{member} joined");
     }
 
     /// <param name="how">What the member did, such as <c>left</c>.</param>
@@ -64,11 +64,11 @@ internal sealed class GroupHistory(string group, EventTrail trail, Func<int> epo
     {
         var cause = $"{member} {how}";
         Add(EventKinds.MemberLeft, had.Count > 0 ? $"{_name} lost {Partitions}" : $"{_name} lost a member", cause, member, had);
-        Because(cause);
+        AddCause(cause);
     }
 
-    public void FellSilent(MemberName member, TimeSpan silence, IReadOnlyList<TopicPartition> had) =>
-        Left(member, $"was silent for {EventTrail.Seconds(silence)}; its last heartbeat came from {member.Address}", had);
+    public void SessionExpired(MemberName member, TimeSpan silence, IReadOnlyList<TopicPartition> had) =>
+        Left(member, $"was silent for {EventRecorder.Seconds(silence)}; its last heartbeat came from {member.Address}", had);
 
     /// <summary>A static member left temporarily, and keeps its partitions until its session expires.</summary>
     public void Paused(MemberName member, string how, IReadOnlyList<TopicPartition> kept) => Add(

@@ -16,9 +16,9 @@ internal sealed class GroupMember(string id, JoinGroup join)
     public string ClientHost { get; } = join.ClientHost;
 
     /// <summary>Address and port of its last heartbeat.</summary>
-    public string HeardFrom { get; set; } = join.ClientHost;
+    public string LastHeartbeatHost { get; set; } = join.ClientHost;
 
-    public MemberName Name => new(Id, InstanceId, ClientId, HeardFrom);
+    public MemberName Name => new(Id, InstanceId, ClientId, LastHeartbeatHost);
 
     public TimeSpan SessionTimeout { get; private set; } = join.SessionTimeout;
 
@@ -56,14 +56,14 @@ internal sealed class GroupMember(string id, JoinGroup join)
         return [];
     }
 
-    public bool Knows(string protocol) => Protocols.Any(known => known.Name == protocol);
+    public bool Supports(string protocol) => Protocols.Any(known => known.Name == protocol);
 
     public bool HasSameProtocols(ImmutableArray<GroupProtocol> other) =>
         Protocols.Length == other.Length
         && Protocols.Zip(other).All(pair => pair.First.Name == pair.Second.Name && pair.First.Metadata.AsSpan().SequenceEqual(pair.Second.Metadata));
 
     /// <summary>Whether the member rejoins with the same subscription.</summary>
-    public bool ReadsTheSame(JoinGroup again) =>
+    public bool HasSameSubscription(JoinGroup again) =>
         Protocols.IsEmpty || ConsumerSubscription.IsSame(again.ProtocolType, Protocols[0].Metadata, again.Protocols[0].Metadata);
 
     public void Update(JoinGroup join)

@@ -22,10 +22,10 @@ public sealed record GroupSettings(
     internal Func<Guid> NewId { get; init; } = Guid.NewGuid;
 
     /// <summary>Where coordinators publish their committed offsets.</summary>
-    internal CommittedPositions Positions { get; init; } = new();
+    internal CommittedOffsetCache OffsetCache { get; init; } = new();
 
     /// <summary>Null: no history is kept.</summary>
-    internal EventTrail? Events { get; init; }
+    internal EventRecorder? Events { get; init; }
 
     /// <summary>Holds the groups' own settings; null: no group has any.</summary>
     internal IClusterMetadata? Metadata { get; init; }

@@ -8,7 +8,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Groups;
 
 /// <summary>The groups and committed offsets of one partition of <c>__consumer_offsets</c>.</summary>
-/// <remarks>Owner: the partition's coordinator. <see cref="Shown"/> may be read from any thread.</remarks>
+/// <remarks>Owner: the partition's coordinator. <see cref="PublishedOffsets"/> may be read from any thread.</remarks>
 internal sealed class GroupTable(GroupSettings settings)
 {
     private readonly Dictionary<string, Group> _groups = [];
@@ -17,7 +17,7 @@ internal sealed class GroupTable(GroupSettings settings)
     private readonly PendingOffsets _pending = new();
 
     /// <summary>A thread-safe copy of <see cref="_offsets"/>, which is kept because its order is deterministic.</summary>
-    private readonly ConcurrentDictionary<(string Group, TopicPartition Partition), CommittedOffset> _shown = new();
+    private readonly ConcurrentDictionary<(string Group, TopicPartition Partition), CommittedOffset> _published = new();
 
     public IEnumerable<Group> Groups => _groups.Values;
 
@@ -31,8 +31,8 @@ internal sealed class GroupTable(GroupSettings settings)
         _offsets.SelectMany(group => group.Value.Select(offset => (group.Key, offset.Key, offset.Value)));
 
     /// <summary>As <see cref="Offsets"/>, in any order.</summary>
-    public IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> Shown =>
-        _shown.Select(offset => (offset.Key.Group, offset.Key.Partition, offset.Value));
+    public IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> PublishedOffsets =>
+        _published.Select(offset => (offset.Key.Group, offset.Key.Partition, offset.Value));
 
     /// <summary>The IDs of groups that have members or offsets, or had them recently.</summary>
     public IEnumerable<string> Ids => _groups.Keys.Union(Consumers.Ids).Union(_offsets.Keys).Union(_pending.Groups);
@@ -91,7 +91,7 @@ internal sealed class GroupTable(GroupSettings settings)
         }
 
         offsets[partition] = offset;
-        _shown[(group, partition)] = offset;
+        _published[(group, partition)] = offset;
     }
 
     /// <summary>Applies or discards the offsets of the producer's transaction.</summary>
@@ -103,7 +103,7 @@ internal sealed class GroupTable(GroupSettings settings)
     public void Forget(string group, TopicPartition partition)
     {
         _pending.Supersede(group, partition);
-        _shown.TryRemove((group, partition), out _);
+        _published.TryRemove((group, partition), out _);
         if (_offsets.TryGetValue(group, out var offsets) && offsets.Remove(partition) && offsets.Count == 0)
         {
             _offsets.Remove(group);
@@ -114,7 +114,7 @@ internal sealed class GroupTable(GroupSettings settings)
 
     /// <summary>Gives offsets that were stored without a topic ID the ID of the current topic with that name.</summary>
     /// <returns>Whether any changed. They must be rewritten before the topic can be recreated.</returns>
-    public bool Adopt(ClusterImage image)
+    public bool BackfillTopicIds(ClusterImage image)
     {
         var orphans = Offsets.Where(each => each.Offset.TopicId == Guid.Empty && image.Topic(each.Partition.Topic) is not null).ToArray();
         foreach (var (group, partition, offset) in orphans)

@@ -72,9 +72,9 @@ internal sealed class GroupsActor : CoordinatorsActor
         }
     }
 
-    private void OnList(ListGroups command) => AskAll<GroupsListed>(command, (listed, isWhole) => new GroupsListed(
+    private void OnList(ListGroups command) => AskAll<GroupsListed>(command, (listed, isComplete) => new GroupsListed(
         command.Id,
-        listed.Select(each => each.Error).FirstOrDefault(error => error != GroupError.None, isWhole ? GroupError.None : GroupError.CoordinatorNotAvailable),
+        listed.Select(each => each.Error).FirstOrDefault(error => error != GroupError.None, isComplete ? GroupError.None : GroupError.CoordinatorNotAvailable),
         [.. listed.SelectMany(each => each.Groups).OrderBy(each => each.GroupId, StringComparer.Ordinal)]));
 
     private void OnExpire(ExpireOffsets command)

@@ -29,7 +29,7 @@ internal static class JoinRules
         }
 
         var others = members.Where(member => member.Id != join.MemberId && (join.InstanceId is null || member.InstanceId != join.InstanceId)).ToArray();
-        if (others.Length > 0 && (join.ProtocolType != protocolType || !join.Protocols.Any(protocol => others.All(member => member.Knows(protocol.Name)))))
+        if (others.Length > 0 && (join.ProtocolType != protocolType || !join.Protocols.Any(protocol => others.All(member => member.Supports(protocol.Name)))))
         {
             return GroupError.InconsistentProtocol;
         }

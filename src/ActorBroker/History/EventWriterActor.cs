@@ -22,13 +22,13 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
     private const int UnwrittenBytesMax = 4 * ByteSizes.MiB;
     private static readonly TimeSpan GatherTime = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RefusedPause = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan AnswerPatience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
-    private readonly EventTrail _trail;
+    private readonly EventRecorder _trail;
     private readonly Action<Produce, IActorRef> _write;
-    private readonly LogGate _ofCoordinators;
-    private readonly LogGate _ofCluster;
+    private readonly LogRateLimiter _ofCoordinators;
+    private readonly LogRateLimiter _ofCluster;
     private readonly List<WriteEvent> _gathered = [];
     private readonly Queue<Produce> _unwritten = [];
     private readonly ILoggingAdapter _log = Context.GetLogger();
@@ -36,17 +36,17 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
     private long _sequence;
 
     /// <param name="write">Produces a record. The actor receives <see cref="Produced"/> or <see cref="ProduceFailed"/>, or nothing if the request is lost.</param>
-    public EventWriterActor(EventTrail trail, Action<Produce, IActorRef> write)
+    public EventWriterActor(EventRecorder trail, Action<Produce, IActorRef> write)
     {
         (_trail, _write) = (trail, write);
-        _ofCoordinators = new LogGate(trail.Clock, Minute, PerMinuteMax, PerMinuteOfOneMax);
-        _ofCluster = new LogGate(trail.Clock, Minute, PerMinuteMax);
+        _ofCoordinators = new LogRateLimiter(trail.Clock, Minute, PerMinuteMax, PerMinuteOfOneMax);
+        _ofCluster = new LogRateLimiter(trail.Clock, Minute, PerMinuteMax);
         Receive<WriteEvent>(OnEvent);
         Receive<GatherTick>(_ => OnGathered());
         Receive<Produced>(produced => OnWritten(produced.Correlation));
         Receive<ProduceFailed>(OnFailed);
         Receive<RetryTick>(_ => WriteFirst());
-        Receive<GapTick>(_ => TellGap());
+        Receive<GapTick>(_ => ReportGap());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -67,13 +67,13 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
             each => each.Item);
         foreach (var same in alike)
         {
-            var partitions = same.SelectMany(told => told.Partitions).Distinct()
+            var partitions = same.SelectMany(entry => entry.Partitions).Distinct()
                 .OrderBy(partition => partition.Topic, StringComparer.Ordinal).ThenBy(partition => partition.Partition);
             foreach (var some in partitions.Chunk(PartitionsMax).DefaultIfEmpty([]))
             {
-                var told = same.First() with { Partitions = some };
-                var isPassed = SubjectOf(told) is { } subject ? _ofCoordinators.TryPass(out _, subject) : _ofCluster.TryPass(out _);
-                if (!isPassed || !TryEnqueue(told))
+                var entry = same.First() with { Partitions = some };
+                var isPassed = SubjectOf(entry) is { } subject ? _ofCoordinators.TryPass(out _, subject) : _ofCluster.TryPass(out _);
+                if (!isPassed || !TryEnqueue(entry))
                 {
                     _trail.Waiting.Miss(1);
                 }
@@ -85,14 +85,14 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
         _gathered.TrimExcess();
         if (!Timers.IsTimerActive(nameof(GapTick)))
         {
-            TellGap();
+            ReportGap();
         }
     }
 
-    private static string? SubjectOf(CausalEvent told) => told.Group ?? told.TransactionalId;
+    private static string? SubjectOf(CausalEvent entry) => entry.Group ?? entry.TransactionalId;
 
     /// <summary>Reports dropped events, at most once a minute.</summary>
-    private void TellGap()
+    private void ReportGap()
     {
         if (_trail.Waiting.TakeMissing() is not (> 0 and var missing))
         {
@@ -108,14 +108,14 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
         Timers.StartSingleTimer(nameof(GapTick), new GapTick(), Minute);
     }
 
-    private bool TryEnqueue(CausalEvent told)
+    private bool TryEnqueue(CausalEvent entry)
     {
         if (_unwrittenBytes >= UnwrittenBytesMax)
         {
             return false;
         }
 
-        var json = (told with { Sequence = ++_sequence }).ToJson();
+        var json = (entry with { Sequence = ++_sequence }).ToJson();
         _unwritten.Enqueue(new Produce(CausalEvent.Topic, null, json, _sequence) { Partition = 0 });
         _unwrittenBytes += json.Length;
         if (_unwritten.Count == 1)
@@ -131,7 +131,7 @@ internal sealed class EventWriterActor : ReceiveActor, IWithTimers
         if (_unwritten.TryPeek(out var first))
         {
             _write(first, Self);
-            Timers.StartSingleTimer(nameof(RetryTick), new RetryTick(), AnswerPatience);
+            Timers.StartSingleTimer(nameof(RetryTick), new RetryTick(), ResponseTimeout);
         }
     }
 

@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Limits;
 
-/// <summary>An actor's place in the wait queue of a <see cref="SharedLimit"/>. The actor receives <see cref="RoomFree"/> on its turn.</summary>
+/// <summary>An actor's place in the wait queue of a <see cref="SharedLimit"/>. The actor receives <see cref="MemoryAvailable"/> on its turn.</summary>
 /// <remarks>Used only by that actor. It must call <see cref="End"/> when it is done or stops, because its turn blocks all other waiters.</remarks>
 internal sealed class LimitTurn(SharedLimit limit, IActorRef owner)
 {

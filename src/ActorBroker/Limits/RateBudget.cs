@@ -36,5 +36,5 @@ internal sealed class RateBudget(double perSecond)
     public TimeSpan DebtAt(TimeSpan now) => new(Math.Max(0, Interlocked.Read(ref _paidAt) - (now + Saved).Ticks));
 
     /// <summary>Whether the budget is fully replenished.</summary>
-    public bool IsWhole(TimeSpan now) => Interlocked.Read(ref _paidAt) <= now.Ticks;
+    public bool IsReplenished(TimeSpan now) => Interlocked.Read(ref _paidAt) <= now.Ticks;
 }

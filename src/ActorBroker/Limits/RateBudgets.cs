@@ -22,7 +22,7 @@ internal sealed class RateBudgets(int max)
         {
             foreach (var (old, budget) in _all)
             {
-                if (budget.IsWhole(now))
+                if (budget.IsReplenished(now))
                 {
                     _all.TryRemove(old, out _);
                 }

@@ -3,9 +3,9 @@ using Akka.Actor;
 namespace ActorBroker.Limits;
 
 /// <summary>Sent to an actor when its <see cref="LimitTurn"/> comes. The free memory is reserved for it until it ends the turn.</summary>
-internal sealed record RoomFree
+internal sealed record MemoryAvailable
 {
-    public static readonly RoomFree Instance = new();
+    public static readonly MemoryAvailable Instance = new();
 }
 
 /// <summary>A memory limit that all clients of a node share. When it is exhausted, actors wait in FIFO order.</summary>
@@ -159,6 +159,6 @@ internal sealed class SharedLimit(long max, long room, bool mayExceed = false, l
             owner = _on.Owner;
         }
 
-        owner.Tell(RoomFree.Instance, ActorRefs.NoSender);
+        owner.Tell(MemoryAvailable.Instance, ActorRefs.NoSender);
     }
 }

@@ -29,7 +29,7 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
     private readonly ClusterClock? _clock;
     private readonly PublishedImage _image;
     private readonly IActorRef _transport;
-    private readonly EventTrail? _events;
+    private readonly EventRecorder? _events;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<int, ClockSample> _samples = [];
     private IActorRef? _file;
@@ -38,7 +38,7 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
     private long? _roundMs;
     private long _confirmedMs;
 
-    public ClockActor(NodeId self, NodeStorage storage, PublishedImage image, IActorRef transport, EventTrail? events)
+    public ClockActor(NodeId self, NodeStorage storage, PublishedImage image, IActorRef transport, EventRecorder? events)
     {
         (_self, _storage, _clock, _image, _transport, _events) = (self, storage, storage.Clock as ClusterClock, image, transport, events);
         Receive<ClockRequest>(OnRequest);
@@ -50,7 +50,7 @@ internal sealed class ClockActor : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(NodeId self, NodeStorage storage, PublishedImage image, IActorRef transport, EventTrail? events) =>
+    public static Props Props(NodeId self, NodeStorage storage, PublishedImage image, IActorRef transport, EventRecorder? events) =>
         Akka.Actor.Props.Create(() => new ClockActor(self, storage, image, transport, events)).WithDispatcher("broker.control-dispatcher");
 
     protected override SupervisorStrategy SupervisorStrategy() => new NodeSupervisor();

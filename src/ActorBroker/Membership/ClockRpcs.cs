@@ -4,7 +4,7 @@ using ActorBroker.Replication;
 namespace ActorBroker.Membership;
 
 /// <summary>A peer RPC that compares clocks. Sent only in a cluster of version <see cref="Since"/> or later.</summary>
-internal interface IClockRpc : INodeLetter
+internal interface IClockRpc : ICoordinatorRpc
 {
     const int Since = 10;
 }

@@ -17,7 +17,7 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
     public const string FolderRolePrefix = "folder-";
 
     /// <summary>Polls, because no event is raised when this node loses a member that is already marked unreachable.</summary>
-    private static readonly TimeSpan ListenInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private bool _awaitsSeeds;
@@ -34,7 +34,7 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
         Receive<Terminated>(_ => OnSeedsProbed());
         Receive<ClusterEvent.CurrentClusterState>(OnState);
         Receive<ClusterEvent.IClusterDomainEvent>(_ => _cluster.SendCurrentClusterState(Self));
-        Receive<ListenTick>(_ => _cluster.SendCurrentClusterState(Self));
+        Receive<PollTick>(_ => _cluster.SendCurrentClusterState(Self));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -51,19 +51,19 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
 
     private void OnState(ClusterEvent.CurrentClusterState state)
     {
-        Context.Parent.Tell(new MembersSeen(
+        Context.Parent.Tell(new MembershipView(
             [.. state.Members.Order(Comparer<Member>.Create((one, other) => one.IsOlderThan(other) ? -1 : other.IsOlderThan(one) ? 1 : 0))
                 .Select(member => new ClusterMember(
-                    member.Address, NodeOf(member), member.Status, !state.Unreachable.Contains(member) || Hears(member.Address),
+                    member.Address, NodeOf(member), member.Status, !state.Unreachable.Contains(member) || IsReachableFromHere(member.Address),
                     FolderOf(member)))],
             _awaitsSeeds));
         if (state.Unreachable.Count > 0)
         {
-            Timers.StartSingleTimer(nameof(ListenTick), new ListenTick(), ListenInterval);
+            Timers.StartSingleTimer(nameof(PollTick), new PollTick(), PollInterval);
         }
     }
 
-    private bool Hears(Address member) => _cluster.FailureDetector.IsMonitoring(member) && _cluster.FailureDetector.IsAvailable(member);
+    private bool IsReachableFromHere(Address member) => _cluster.FailureDetector.IsMonitoring(member) && _cluster.FailureDetector.IsAvailable(member);
 
     private static NodeId NodeOf(Member member)
     {
@@ -83,5 +83,5 @@ internal sealed class ClusterMembersActor : ReceiveActor, IWithTimers
         member.Roles.FirstOrDefault(role => role.StartsWith(FolderRolePrefix, StringComparison.Ordinal)) is { } found
         && Guid.TryParseExact(found.AsSpan(FolderRolePrefix.Length), "N", out var folder) ? folder : Guid.Empty;
 
-    private sealed record ListenTick;
+    private sealed record PollTick;
 }

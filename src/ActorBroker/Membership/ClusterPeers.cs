@@ -13,7 +13,7 @@ internal sealed class ClusterPeers(Address self)
 
     public Address Self { get; } = self;
 
-    /// <summary>The metadata versions that the nodes have reported; see <see cref="Reads"/>.</summary>
+    /// <summary>The metadata versions that the nodes have reported; see <see cref="SetVersion"/>.</summary>
     public ImmutableDictionary<NodeId, int> Versions { get; private set; } = ImmutableDictionary<NodeId, int>.Empty;
 
     /// <summary>A seed may be running that is no member yet.</summary>
@@ -29,13 +29,13 @@ internal sealed class ClusterPeers(Address self)
     public IEnumerable<Address> Others => _members.Select(member => member.Address).Where(address => !address.Equals(Self)).Distinct();
 
     /// <summary>Replaces the whole view.</summary>
-    public void Follow(MembersSeen seen) => (_members, AwaitsSeeds) = (seen.Members, seen.AwaitsSeeds);
+    public void Follow(MembershipView seen) => (_members, AwaitsSeeds) = (seen.Members, seen.AwaitsSeeds);
 
     /// <summary>Records a node's <see cref="MetadataState.EventsVersion"/>.</summary>
-    public void Reads(NodeId node, int events) => Versions = Versions.SetItem(node, events);
+    public void SetVersion(NodeId node, int events) => Versions = Versions.SetItem(node, events);
 
     /// <summary>An online node whose metadata version is lower or unknown; null if none.</summary>
-    public NodeId? WhoReadsLess(ClusterImage image, NodeId self, int events)
+    public NodeId? FindOlderNode(ClusterImage image, NodeId self, int events)
     {
         foreach (var node in image.OnlineNodes)
         {
@@ -49,11 +49,11 @@ internal sealed class ClusterPeers(Address self)
     }
 
     /// <summary>Whether the process that has registered as this node is a reachable member.</summary>
-    public bool IsReachable(NodeImage node) => _members.Any(member => member.IsHeard && member.Is(node));
+    public bool IsReachable(NodeImage node) => _members.Any(member => member.IsLive && member.Is(node));
 
     /// <summary>Whether a process with this node ID is a reachable member at this address.</summary>
     public bool IsReachable(NodeId node, Address address) =>
-        _members.Any(member => member.IsHeard && member.Node == node && member.Address.Equals(address));
+        _members.Any(member => member.IsLive && member.Node == node && member.Address.Equals(address));
 
     /// <summary>The member at an address; the youngest, if a previous process is still listed.</summary>
     public ClusterMember? At(Address address) => _members.LastOrDefault(member => member.Address.Equals(address));
@@ -66,8 +66,8 @@ internal sealed class ClusterPeers(Address self)
     /// <summary>A node that has moved counts before it has registered again: the metadata quorum may need its vote for that.</summary>
     private static int Rank(ClusterMember member, NodeImage? registered) => registered switch
     {
-        not null when member.Is(registered) => member.IsHeard ? 4 : 2,
-        not null when member.IsHeard && member.HasDataOf(registered) => 3,
-        _ => member.IsHeard ? 1 : 0,
+        not null when member.Is(registered) => member.IsLive ? 4 : 2,
+        not null when member.IsLive && member.HasDataOf(registered) => 3,
+        _ => member.IsLive ? 1 : 0,
     };
 }

@@ -9,7 +9,7 @@ namespace ActorBroker.Membership;
 /// <remarks>Akka lets only the first seed form a cluster, so without that node a full restart would never finish. Former members therefore take turns. If two form a cluster at the same time, or cannot reach each other yet, the controller's isolation detector reunites them. Raft majorities decide what is committed in any case.</remarks>
 internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan FirstReminder = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Reminder = TimeSpan.FromSeconds(30);
 
     /// <summary>The seed with index n forms a cluster after n + 0.5 times this duration.</summary>
@@ -19,23 +19,23 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     private readonly HashSet<Address> _members = [];
     private readonly HashSet<Address> _discovered = [];
     private readonly Dictionary<Address, Member> _unreachable = [];
-    private readonly Action<MajorityReach> _tell;
+    private readonly Action<MajorityReach> _report;
     private readonly string _seeds;
     private readonly bool _hadOthers;
     private bool _isOut;
     private bool _isInMinority;
 
     /// <param name="hadOthers">This node was part of a cluster with others.</param>
-    /// <param name="tell">Called when this node loses or regains contact with a majority.</param>
-    public ClusterWatchActor(bool hadOthers, Action<MajorityReach> tell)
+    /// <param name="report">Called when this node loses or regains contact with a majority.</param>
+    public ClusterWatchActor(bool hadOthers, Action<MajorityReach> report)
     {
-        (_hadOthers, _tell) = (hadOthers, tell);
-        _seeds = string.Join(", ", _cluster.Settings.SeedNodes.Where(seed => !seed.Equals(_cluster.SelfAddress)).Select(Place));
+        (_hadOthers, _report) = (hadOthers, report);
+        _seeds = string.Join(", ", _cluster.Settings.SeedNodes.Where(seed => !seed.Equals(_cluster.SelfAddress)).Select(HostAndPort));
         Receive<ClusterEvent.UnreachableMember>(OnUnreachable, lost => lost.Member.Status is not (MemberStatus.Leaving or MemberStatus.Exiting));
         Receive<ClusterEvent.ReachableMember>(OnReachable);
         Receive<ClusterEvent.MemberRemoved>(OnRemoved);
         Receive<ClusterEvent.IMemberEvent>(OnMember);
-        Receive<QuarantinedEvent>(lost => _log.Error("Messages to the node at {0} were lost, and no more are sent. Restart it, or this node", Place(lost.Address)), lost => _members.Contains(lost.Address));
+        Receive<QuarantinedEvent>(lost => _log.Error("Messages to the node at {0} were lost, and no more are sent. Restart it, or this node", HostAndPort(lost.Address)), lost => _members.Contains(lost.Address));
         Receive<ThisActorSystemQuarantinedEvent>(OnQuarantined);
         Receive<PeerDiscovered>(OnDiscovered);
         Receive<SeedsTick>(OnSeedsTick);
@@ -53,7 +53,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
         if (_seeds.Length > 0)
         {
-            Timers.StartSingleTimer(SeedsTick.First, SeedsTick.First, Patience);
+            Timers.StartSingleTimer(SeedsTick.First, SeedsTick.First, FirstReminder);
         }
 
         var turn = _cluster.Settings.SeedNodes.IndexOf(_cluster.SelfAddress);
@@ -65,21 +65,21 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
 
     protected override void PostStop() => _cluster.Unsubscribe(Self);
 
-    private static string Place(Address address) => $"{address.Host}:{address.Port}";
+    private static string HostAndPort(Address address) => $"{address.Host}:{address.Port}";
 
-    private static string Name(Member member) => $"Node {NumberOf(member)} at {Place(member.Address)}";
+    private static string Name(Member member) => $"Node {NumberOf(member)} at {HostAndPort(member.Address)}";
 
     private static string? NumberOf(Member member) =>
         member.Roles.FirstOrDefault(role => role.StartsWith(ClusterMembersActor.RolePrefix, StringComparison.Ordinal))?[ClusterMembersActor.RolePrefix.Length..];
 
     private void OnUnreachable(ClusterEvent.UnreachableMember lost)
     {
-        Say(lost.Member, "cannot be reached");
+        LogWarning(lost.Member, "cannot be reached");
         _unreachable[lost.Member.Address] = lost.Member;
         if (!_isInMinority && 2 * _unreachable.Count >= _members.Count)
         {
             _isInMinority = true;
-            _tell(new MajorityReach([.. _unreachable.Values.Select(member => int.TryParse(NumberOf(member), out var node) ? node : -1).Where(node => node >= 0).Order()]));
+            _report(new MajorityReach([.. _unreachable.Values.Select(member => int.TryParse(NumberOf(member), out var node) ? node : -1).Where(node => node >= 0).Order()]));
         }
     }
 
@@ -87,26 +87,26 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
     {
         _log.Info("{0} is reachable again", Name(back.Member));
         _unreachable.Remove(back.Member.Address);
-        LookForMajority();
+        CheckMajority();
     }
 
     /// <summary>Not called when members are removed, because being the last member is not a majority.</summary>
-    private void LookForMajority()
+    private void CheckMajority()
     {
         if (_isInMinority && _members.Count > 1 && 2 * _unreachable.Count < _members.Count)
         {
             _isInMinority = false;
-            _tell(new MajorityReach([]));
+            _report(new MajorityReach([]));
         }
     }
 
-    private void Say(Member member, string what) => _log.Warning("{0} {1}", Name(member), what);
+    private void LogWarning(Member member, string what) => _log.Warning("{0} {1}", Name(member), what);
 
     private void OnMember(ClusterEvent.IMemberEvent change)
     {
         if (_members.Add(change.Member.Address))
         {
-            LookForMajority();
+            CheckMajority();
         }
 
         if (change.Member.Address.Equals(_cluster.SelfAddress))
@@ -121,7 +121,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         _unreachable.Remove(removed.Member.Address);
         if (removed.PreviousStatus == MemberStatus.Down)
         {
-            Say(removed.Member, removed.Member.Address.Equals(_cluster.SelfAddress)
+            LogWarning(removed.Member, removed.Member.Address.Equals(_cluster.SelfAddress)
                 ? "(this one) was isolated for too long; restarting to rejoin"
                 : "was unreachable for too long, or has restarted: that process is excluded, and a new one can join");
         }
@@ -136,7 +136,7 @@ internal sealed class ClusterWatchActor : ReceiveActor, IWithTimers
         }
 
         _isOut = true;
-        _log.Warning("The node at {0} excluded this node, which was unreachable for too long; restarting to rejoin", Place(refused.RemoteAddress));
+        _log.Warning("The node at {0} excluded this node, which was unreachable for too long; restarting to rejoin", HostAndPort(refused.RemoteAddress));
         _cluster.Down(_cluster.SelfAddress);
     }
 

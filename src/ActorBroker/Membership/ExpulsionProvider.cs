@@ -3,7 +3,7 @@ using Akka.Cluster;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Replaces Akka's split brain resolver with <see cref="ExpulsionActor"/>, and reuses its <c>stable-after</c> setting.</summary>
+/// <summary>Replaces Akka's split brain resolver with <see cref="DowningActor"/>, and reuses its <c>stable-after</c> setting.</summary>
 /// <remarks>That resolver protects singletons, so in doubt it downs too much: all nodes if it decides while a network partition heals, or both ends of one broken link, which are two nodes of three. Here Raft provides safety, so the majority must keep running.</remarks>
 internal sealed class ExpulsionProvider : IDowningProvider
 {
@@ -11,7 +11,7 @@ internal sealed class ExpulsionProvider : IDowningProvider
     public ExpulsionProvider(ActorSystem system, Akka.Cluster.Cluster cluster)
     {
         DownRemovalMargin = system.Settings.Config.GetTimeSpan("akka.cluster.split-brain-resolver.stable-after");
-        DowningActorProps = Props.Create<ExpulsionActor>(DownRemovalMargin).WithDispatcher(cluster.Settings.UseDispatcher);
+        DowningActorProps = Props.Create<DowningActor>(DownRemovalMargin).WithDispatcher(cluster.Settings.UseDispatcher);
     }
 
     /// <summary>A downed member has stopped itself within this time.</summary>

@@ -11,11 +11,11 @@ internal sealed class IncompatiblePeerActor : ReceiveActor
     private const int LinesMax = 5;
     private static readonly TimeSpan RepeatAfter = TimeSpan.FromMinutes(10);
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly LogGate _gate;
+    private readonly LogRateLimiter _gate;
 
     public IncompatiblePeerActor(TimeProvider clock)
     {
-        _gate = new LogGate(clock, RepeatAfter, LinesMax);
+        _gate = new LogRateLimiter(clock, RepeatAfter, LinesMax);
         Receive<AssociationErrorEvent>(OnError);
     }
 

@@ -5,7 +5,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Membership;
 
-/// <summary>Command: register a new or restarted node. Answered by <see cref="NodeAccepted"/>, <see cref="NodeRejected"/> or <see cref="AskElsewhere"/>, or not at all.</summary>
+/// <summary>Command: register a new or restarted node. Answered by <see cref="NodeAccepted"/>, <see cref="NodeRejected"/> or <see cref="RegistrationRedirected"/>, or not at all.</summary>
 /// <param name="ClusterId">The cluster that the node's data folder belongs to; empty: none yet.</param>
 /// <param name="Incarnation">Of the metadata in that folder.</param>
 /// <param name="EventsVersion">The node's <see cref="MetadataState.EventsVersion"/>; 0 before version 9.</param>
@@ -52,7 +52,7 @@ internal sealed record NodeRejected(
 
 /// <summary>Reply of a node that does not lead.</summary>
 /// <param name="HasMetadata">Whether it belongs to a bootstrapped cluster.</param>
-internal sealed record AskElsewhere([property: JsonPropertyName("HasMetadata")] bool HasMetadata) : IPeerMessage;
+internal sealed record RegistrationRedirected([property: JsonPropertyName("HasMetadata")] bool HasMetadata) : IPeerMessage;
 
 /// <summary>Command: a node requests a controlled shutdown. Repeated until <see cref="LeaveProgress"/> allows it.</summary>
 /// <param name="IsGone">It is stopping now.</param>

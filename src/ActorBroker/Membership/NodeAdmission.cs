@@ -7,16 +7,16 @@ namespace ActorBroker.Membership;
 /// <remarks>The node asks every member, because with another cluster's data directory it could elect and accept itself. Only the oldest member bootstraps a new cluster, after all other members have responded that they know of none.</remarks>
 internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
 {
-    private static readonly TimeSpan AskEvery = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan RequestInterval = TimeSpan.FromMilliseconds(300);
 
     /// <summary>How long the node waits for members that do not respond.</summary>
-    private static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Longer than an election, even after a node was downed.</summary>
     private static readonly TimeSpan RemindEvery = TimeSpan.FromSeconds(30);
 
-    private readonly Dictionary<Address, (bool HasMetadata, (NodeId, Guid)? From)> _answers = [];
-    private TimeSpan _nextQuestion;
+    private readonly Dictionary<Address, (bool HasMetadata, (NodeId, Guid)? From)> _responses = [];
+    private TimeSpan _nextRequest;
     private TimeSpan? _upSince;
     private TimeSpan? _reminded;
 
@@ -27,12 +27,12 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
     public long Version { get; private set; }
 
     /// <summary>This member may bootstrap a cluster.</summary>
-    public bool MayFound => peers.IsOldest && !peers.AwaitsSeeds
-        && peers.Others.All(other => AnswerAt(other) == false);
+    public bool MayBootstrap => peers.IsOldest && !peers.AwaitsSeeds
+        && peers.Others.All(other => RespondAt(other) == false);
 
     /// <summary>The node is accepted, and every other member has responded or timed out.</summary>
     public bool MayServe => IsAccepted && peers.IsUp
-        && (peers.Others.All(other => AnswerAt(other) is not null) || now() - _upSince > AnswersWithin);
+        && (peers.Others.All(other => RespondAt(other) is not null) || now() - _upSince > ResponseTimeout);
 
     /// <summary>Whether the next registration request is due.</summary>
     public bool IsDue()
@@ -42,12 +42,12 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
             _upSince ??= now();
         }
 
-        if (now() < _nextQuestion)
+        if (now() < _nextRequest)
         {
             return false;
         }
 
-        _nextQuestion = now() + AskEvery;
+        _nextRequest = now() + RequestInterval;
         return true;
     }
 
@@ -63,18 +63,18 @@ internal sealed class NodeAdmission(ClusterPeers peers, Func<TimeSpan> now)
         return isDue;
     }
 
-    public void Answered(Address from, bool hasMetadata) => _answers[from] = (hasMetadata, IdentityAt(from));
+    public void Responded(Address from, bool hasMetadata) => _responses[from] = (hasMetadata, IdentityAt(from));
 
     public void Accepted(Address from, long version)
     {
-        Answered(from, hasMetadata: true);
+        Responded(from, hasMetadata: true);
         IsAccepted = true;
         Version = version;
     }
 
     /// <summary>A response does not count for another node that has taken over the address since.</summary>
-    private bool? AnswerAt(Address address) =>
-        _answers.TryGetValue(address, out var answer) && answer.From == IdentityAt(address) ? answer.HasMetadata : null;
+    private bool? RespondAt(Address address) =>
+        _responses.TryGetValue(address, out var response) && response.From == IdentityAt(address) ? response.HasMetadata : null;
 
     private (NodeId, Guid)? IdentityAt(Address address) => peers.At(address) is { } member ? (member.Node, member.Folder) : null;
 }

@@ -33,7 +33,7 @@ internal sealed class PeerLinks(ActorSystem system, IActorRef controller, IActor
         {
             if (link.EventsVersion is { } version)
             {
-                peers.Reads(new NodeId(node), version);
+                peers.SetVersion(new NodeId(node), version);
             }
         }
     }

@@ -11,12 +11,12 @@ using Akka.Serialization;
 namespace ActorBroker.Membership;
 
 /// <param name="Address">This node's Akka address.</param>
-/// <param name="Members">The props of an actor that sends <see cref="MembersSeen"/> to its parent.</param>
+/// <param name="Members">The props of an actor that sends <see cref="MembershipView"/> to its parent.</param>
 /// <param name="Serializer">For the RPCs on the links.</param>
 internal sealed record PeerTransportSettings(
     PeerIdentity Identity, Address Address, Props Members, SerializerWithStringManifest Serializer, TimeProvider Clock);
 
-/// <summary>Owns the links to other nodes, exchanges their tickets, and routes inbound RPCs: an <see cref="INodeLetter"/> to its parent,
+/// <summary>Owns the links to other nodes, exchanges their tickets, and routes inbound RPCs: an <see cref="ICoordinatorRpc"/> to its parent,
 /// and the others to the controller.</summary>
 /// <remarks>It uses no disk and outlives the controller. Partitions send to the links directly (<see cref="ReplicaPeers"/>).</remarks>
 internal sealed class PeerTransportActor : ReceiveActor
@@ -33,7 +33,7 @@ internal sealed class PeerTransportActor : ReceiveActor
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private ImmutableDictionary<int, IActorRef> _links = ImmutableDictionary<int, IActorRef>.Empty;
     private ImmutableDictionary<NodeId, NodeImage> _registered = ClusterImage.Empty.Nodes;
-    private MembersSeen? _members;
+    private MembershipView? _members;
     private IActorRef? _controller;
 
     public PeerTransportActor(PeerTransportSettings settings, ReplicaPeers replicaPeers)
@@ -44,14 +44,14 @@ internal sealed class PeerTransportActor : ReceiveActor
 
         Receive<PeerDelivery>(OnDelivery);
         Receive<TellNode>(OnTellNode);
-        Receive<ReplicaMail>(OnRaftMessage);
+        Receive<ReplicaEnvelope>(OnRaftMessage);
         Receive<PeerHeartbeat>(heartbeat => LinkTo(heartbeat.Node).Tell(heartbeat));
-        Receive<MembersSeen>(OnMembers);
+        Receive<MembershipView>(OnMembers);
         Receive<AttachController>(OnAttach);
         Receive<TicketWanted>(OnTicketWanted);
         Receive<AskPeerTicket>(request => IssueTicket(request.Node));
         Receive<PeerTicket>(OnTicket);
-        Receive<NodeUnheard>(OnUnreachable);
+        Receive<PeerUnreachable>(OnUnreachable);
     }
 
     private PeerIdentity Identity => _settings.Identity;
@@ -81,7 +81,7 @@ internal sealed class PeerTransportActor : ReceiveActor
             try
             {
                 var message = _settings.Serializer.FromBinary(encoded.Body, encoded.Kind);
-                (message is INodeLetter ? Context.Parent : _controller)?.Tell(message, link);
+                (message is ICoordinatorRpc ? Context.Parent : _controller)?.Tell(message, link);
             }
             catch (SerializationException cause)
             {
@@ -99,19 +99,19 @@ internal sealed class PeerTransportActor : ReceiveActor
     }
 
     /// <summary>Partitions send here only while their peer has no link.</summary>
-    private void OnRaftMessage(ReplicaMail mail)
+    private void OnRaftMessage(ReplicaEnvelope envelope)
     {
-        if (mail.Message.To.Node == Identity.Node)
+        if (envelope.Message.To.Node == Identity.Node)
         {
-            mail.Records?.Dispose();
+            envelope.Records?.Dispose();
         }
         else
         {
-            LinkTo(mail.Message.To.Node).Tell(mail);
+            LinkTo(envelope.Message.To.Node).Tell(envelope);
         }
     }
 
-    private void OnMembers(MembersSeen members)
+    private void OnMembers(MembershipView members)
     {
         _members = members;
         _peers.Follow(members);
@@ -219,9 +219,9 @@ internal sealed class PeerTransportActor : ReceiveActor
     }
 
     /// <summary>Warns once about a node that Akka.Cluster reaches and its link does not, which suggests a wrong listener address.</summary>
-    private void OnUnreachable(NodeUnheard failure)
+    private void OnUnreachable(PeerUnreachable failure)
     {
-        if (MemberOf(failure.Node) is { IsHeard: true } && _warnedOf.Add(failure.Node))
+        if (MemberOf(failure.Node) is { IsLive: true } && _warnedOf.Add(failure.Node))
         {
             _log.Warning(
                 "Node {0} cannot be reached at {1}: {2}. Nodes talk to each other at their Kafka listeners, see broker.kafka.listeners",

@@ -13,19 +13,19 @@ internal sealed class ReplicaPeers(PublishedImage image) : IReplicaPeers
 
     public int ClusterVersion => image.Current.ClusterVersion;
 
-    public void Send(ReplicaMail mail)
+    public void Send(ReplicaEnvelope envelope)
     {
-        if (WayTo(mail.Message.To.Node) is { } way)
+        if (RouteTo(envelope.Message.To.Node) is { } route)
         {
-            way.Tell(mail, ActorRefs.NoSender);
+            route.Tell(envelope, ActorRefs.NoSender);
         }
         else
         {
-            mail.Records?.Dispose();
+            envelope.Records?.Dispose();
         }
     }
 
-    public void Send(PeerHeartbeat heartbeat) => WayTo(heartbeat.Node)?.Tell(heartbeat, ActorRefs.NoSender);
+    public void Send(PeerHeartbeat heartbeat) => RouteTo(heartbeat.Node)?.Tell(heartbeat, ActorRefs.NoSender);
 
     /// <summary>Called only by the transport, which owns the links.</summary>
     /// <param name="transport">Null once it has stopped.</param>
@@ -36,5 +36,5 @@ internal sealed class ReplicaPeers(PublishedImage image) : IReplicaPeers
     }
 
     /// <summary>The link, or else the transport, which creates the link and forwards to it.</summary>
-    private IActorRef? WayTo(int node) => Volatile.Read(ref _links).GetValueOrDefault(node) ?? Volatile.Read(ref _transport);
+    private IActorRef? RouteTo(int node) => Volatile.Read(ref _links).GetValueOrDefault(node) ?? Volatile.Read(ref _transport);
 }

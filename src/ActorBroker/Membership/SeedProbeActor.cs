@@ -28,7 +28,7 @@ internal sealed class SeedProbeActor : ReceiveActor, IWithTimers
     {
         _silence = _cluster.Settings.SeedNodes.Distinct().Skip(1).ToDictionary(seed => seed, _ => 0);
         Receive<ProbeTick>(_ => OnProbeTick());
-        Receive<ActorIdentity>(_ => OnAnswer(Sender.Path.Address));
+        Receive<ActorIdentity>(_ => OnResponse(Sender.Path.Address));
         Receive<ClusterEvent.IMemberEvent>(change => OnMember(change.Member));
     }
 
@@ -66,7 +66,7 @@ internal sealed class SeedProbeActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnAnswer(Address seed)
+    private void OnResponse(Address seed)
     {
         if (_silence.ContainsKey(seed))
         {

@@ -7,7 +7,7 @@ using Akka.Actor;
 namespace ActorBroker.Membership;
 
 /// <summary>Command to <see cref="PeerTransportActor"/>: send an RPC to another node. It may be lost.</summary>
-internal sealed record TellNode(NodeId Node, INodeLetter Letter);
+internal sealed record TellNode(NodeId Node, ICoordinatorRpc Letter);
 
 /// <summary>Command to <see cref="PeerTransportActor"/>: the sender receives <see cref="PeersChanged"/> and the other nodes' controller
 /// messages from now on. Sent again whenever the registered nodes change.</summary>
@@ -18,7 +18,7 @@ internal sealed record ControllerDetached;
 
 /// <summary>Event: the transport's current view. It arrives before any message that was received later.</summary>
 /// <param name="Links">One for each other node that is a member.</param>
-internal sealed record PeersChanged(MembersSeen Members, ImmutableDictionary<int, PeerLink> Links);
+internal sealed record PeersChanged(MembershipView Members, ImmutableDictionary<int, PeerLink> Links);
 
 /// <param name="Actor">A <see cref="PeerLinkActor"/>.</param>
 /// <param name="Address">Of the member that is this node.</param>

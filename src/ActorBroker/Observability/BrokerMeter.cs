@@ -20,7 +20,7 @@ internal sealed class BrokerMeter : IDisposable
     public RequestTimes Requests { get; }
 
     /// <summary>Registers the observable instruments. Call it once, after the node has started.</summary>
-    public void Show(INodeReadings node)
+    public void Show(INodeMetricsSource node)
     {
         ShowTopics(node);
         ShowPartitions(node);
@@ -35,7 +35,7 @@ internal sealed class BrokerMeter : IDisposable
 
     public void Dispose() => _meter.Dispose();
 
-    private void ShowTopics(INodeReadings node)
+    private void ShowTopics(INodeMetricsSource node)
     {
         Count("actorbroker.produce.records", "{record}", "Records written to a topic's partitions that this node leads.", () => Of(node.Traffic, static traffic => traffic.RecordsIn));
         Count("actorbroker.produce.io", "By", "Bytes of record batches written to a topic's partitions that this node leads, with the producer's compression.", () => Of(node.Traffic, static traffic => traffic.BytesIn));
@@ -44,11 +44,11 @@ internal sealed class BrokerMeter : IDisposable
         Gauge("actorbroker.topic.size", "By", "Size of the log segments that this node holds of a topic, as leader and as follower.", () => node.Sizes.Select(static each => Of(each.Bytes, each.Topic)));
     }
 
-    private void ShowPartitions(INodeReadings node)
+    private void ShowPartitions(INodeMetricsSource node)
     {
-        Gauge("actorbroker.partition.log_end", "{record}", "Offset that the next record of a partition gets. Reported by its leader.", () => Of(node.Led, static figures => figures.End));
-        Gauge("actorbroker.partition.high_watermark", "{record}", "Offset before which a partition's records are committed and can be read. Reported by its leader.", () => Of(node.Led, static figures => figures.HighWatermark));
-        Gauge("actorbroker.partition.replica_lag", "{record}", "Records that a partition's slowest follower lacks. Reported by its leader.", () => Of(node.Led.Where(static each => each.Figures.ReplicaLag >= 0), static figures => figures.ReplicaLag));
+        Gauge("actorbroker.partition.log_end", "{record}", "Offset that the next record of a partition gets. Reported by its leader.", () => Of(node.Led, static metrics => metrics.End));
+        Gauge("actorbroker.partition.high_watermark", "{record}", "Offset before which a partition's records are committed and can be read. Reported by its leader.", () => Of(node.Led, static metrics => metrics.HighWatermark));
+        Gauge("actorbroker.partition.replica_lag", "{record}", "Records that a partition's slowest follower lacks. Reported by its leader.", () => Of(node.Led.Where(static each => each.Figures.ReplicaLag >= 0), static metrics => metrics.ReplicaLag));
         Gauge("actorbroker.partition.count", "{partition}", "Partitions that this node holds, by its role.", () =>
         {
             var counts = node.Partitions;
@@ -63,10 +63,10 @@ internal sealed class BrokerMeter : IDisposable
     }
 
     /// <summary>Most topics have no delays, and no series for them.</summary>
-    private void ShowDelivery(INodeReadings node)
+    private void ShowDelivery(INodeMetricsSource node)
     {
         Gauge("actorbroker.delivery.waiting", "{record}", "Delayed records of a partition that are not yet due, where there are any. Reported by its leader.",
-            () => Of(node.Led.Where(static each => each.Figures.Waiting > 0), static figures => figures.Waiting));
+            () => Of(node.Led.Where(static each => each.Figures.Waiting > 0), static metrics => metrics.Waiting));
         Count("actorbroker.delivery.released", "{record}", "Records of a topic that became visible after a delay.", () => Some(static traffic => traffic.Released));
         Count("actorbroker.delivery.cancelled", "{record}", "Records of a topic that were due, and had been cancelled.", () => Some(static traffic => traffic.Cancelled));
         Count("actorbroker.delivery.dead_letters", "{record}", "Records that went from a retry topic to its dead letters.", () => Some(static traffic => traffic.DeadLetters));
@@ -74,13 +74,13 @@ internal sealed class BrokerMeter : IDisposable
         IEnumerable<Measurement<long>> Some(Func<TopicTraffic, long> read) => Of(node.Traffic, read).Where(static measured => measured.Value > 0);
     }
 
-    private void ShowGroups(INodeReadings node)
+    private void ShowGroups(INodeMetricsSource node)
     {
         Gauge("actorbroker.consumer_group.offset", "{record}", "Offset that a consumer group has committed for a partition. Reported by the group's coordinator.", () => node.Positions.Select(Of));
         Gauge("actorbroker.consumer_group.lag", "{record}", "Records of a partition that a consumer group has not committed yet. Reported by the group's coordinator.", () => node.Lags.Select(Of));
     }
 
-    private void ShowCluster(INodeReadings node)
+    private void ShowCluster(INodeMetricsSource node)
     {
         Gauge("actorbroker.metadata.leader", "{node}", "1 at the node that leads the cluster's metadata, 0 at all others.", () => One(node.Cluster is null ? 0 : 1));
         Gauge("actorbroker.partition.offline", "{partition}", "Partitions of the cluster that no node leads. Reported by the node that leads the metadata.", () => node.Cluster is { } cluster ? One(cluster.Offline) : []);
@@ -89,7 +89,7 @@ internal sealed class BrokerMeter : IDisposable
             : []);
     }
 
-    private void ShowResources(INodeReadings node)
+    private void ShowResources(INodeMetricsSource node)
     {
         Gauge("actorbroker.connection.count", "{connection}", "Open connections of Kafka clients and of other nodes.", () => One(node.Connections));
         _meter.CreateObservableCounter("actorbroker.connection.throttled", () => node.Paused.TotalSeconds, "s", "Time for which clients' connections had to wait because of quotas, all together.");
@@ -112,12 +112,12 @@ internal sealed class BrokerMeter : IDisposable
     private static IEnumerable<Measurement<long>> Of(IEnumerable<(string Topic, TopicTraffic Traffic)> topics, Func<TopicTraffic, long> read) =>
         topics.Select(each => Of(read(each.Traffic), each.Topic));
 
-    private static IEnumerable<Measurement<long>> Of(IEnumerable<(TopicPartition Partition, PartitionFigures Figures)> partitions, Func<PartitionFigures, long> read) =>
+    private static IEnumerable<Measurement<long>> Of(IEnumerable<(TopicPartition Partition, PartitionMetrics Figures)> partitions, Func<PartitionMetrics, long> read) =>
         partitions.Select(each => new Measurement<long>(read(each.Figures), new("topic", each.Partition.Topic), new("partition", each.Partition.Partition)));
 
     private static Measurement<long> Of(long value, string topic) => new(value, new KeyValuePair<string, object?>("topic", topic));
 
-    private static Measurement<long> Of(GroupPosition position) => new(
+    private static Measurement<long> Of(GroupOffsetReading position) => new(
         position.Records, new("group", position.Group), new("topic", position.Partition.Topic), new("partition", position.Partition.Partition));
 
     private static Measurement<long> InPool(long value, string pool) => new(value, new KeyValuePair<string, object?>("pool", pool));

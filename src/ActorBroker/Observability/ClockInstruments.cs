@@ -13,7 +13,7 @@ internal sealed record ClockReadings(TimeSpan Skew, TimeSpan DeletionLag, string
 /// <summary>The metrics of a node's clock.</summary>
 internal static class ClockInstruments
 {
-    public static void Show(Meter meter, INodeReadings node)
+    public static void Show(Meter meter, INodeMetricsSource node)
     {
         Gauge("skew", "s", "How far this machine's clock is ahead of the cluster's time; negative if it is behind.",
             clock => clock.Skew.TotalSeconds);

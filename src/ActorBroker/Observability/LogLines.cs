@@ -11,18 +11,18 @@ public class LogLines : MinimalLogger
 {
     protected override void Log(object message)
     {
-        if (message is LogEvent said && Filter.ShouldTryKeepMessage(said, out _))
+        if (message is LogEvent logEvent && Filter.ShouldTryKeepMessage(logEvent, out _))
         {
 #pragma warning disable RS0030 // the log goes to standard output
-            Console.WriteLine(Format(said));
+            Console.WriteLine(Format(logEvent));
 #pragma warning restore RS0030
         }
     }
 
-    internal static string Format(LogEvent said)
+    internal static string Format(LogEvent logEvent)
     {
-        var text = Text(said.Message);
-        if (said.Cause is { } cause)
+        var text = Text(logEvent.Message);
+        if (logEvent.Cause is { } cause)
         {
             // For I/O and TLS errors the message is enough: a stack trace does not help an operator.
             var detail = cause is IOException or UnauthorizedAccessException or TimeoutException or System.Net.Sockets.SocketException ? cause.Message
@@ -33,7 +33,7 @@ public class LogLines : MinimalLogger
 
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{said.Timestamp:yyyy-MM-ddTHH:mm:ss.fffZ} {Level(said.LogLevel()),-5} {Source(said.LogSource),-10}  {text.ReplaceLineEndings("\n    ")}");
+            $"{logEvent.Timestamp:yyyy-MM-ddTHH:mm:ss.fffZ} {Level(logEvent.LogLevel()),-5} {Source(logEvent.LogSource),-10}  {text.ReplaceLineEndings("\n    ")}");
     }
 
     protected static string Text(object message)

@@ -12,25 +12,25 @@ public sealed partial class NodeLogLines : LogLines
     internal const string UndecodableMessage = "Error while decoding incoming Akka PDU";
 
     /// <summary>Rate-limits transport errors, which any host that reaches the Akka port can cause.</summary>
-    private readonly LogGate _strangers = new(TimeProvider.System, TimeSpan.FromMinutes(1), linesMax: 5);
+    private readonly LogRateLimiter _transportErrors = new(TimeProvider.System, TimeSpan.FromMinutes(1), linesMax: 5);
     private volatile bool _isDebugging;
 
     protected override void Log(object message)
     {
         // Debug events arrive only if the log level is DEBUG.
         _isDebugging |= message is Debug;
-        if (_isDebugging || message is not LogEvent said || (IsForOperators(said) && (!IsOfStranger(said) || _strangers.TryPass(out _))))
+        if (_isDebugging || message is not LogEvent logEvent || (IsForOperators(logEvent) && (!IsTransportError(logEvent) || _transportErrors.TryPass(out _))))
         {
             base.Log(message);
         }
     }
 
-    private static bool IsOfStranger(LogEvent said) =>
-        said.LogClass.Namespace?.StartsWith(said.Cause is null ? "Akka.Remote.Transport" : "Akka.Remote", StringComparison.Ordinal) == true;
+    private static bool IsTransportError(LogEvent logEvent) =>
+        logEvent.LogClass.Namespace?.StartsWith(logEvent.Cause is null ? "Akka.Remote.Transport" : "Akka.Remote", StringComparison.Ordinal) == true;
 
-    internal static bool IsForOperators(LogEvent said) =>
-        said.LogClass.Namespace is not { } name || !name.StartsWith("Akka", StringComparison.Ordinal)
-        || (said.LogLevel() > LogLevel.InfoLevel && Text(said.Message) is var text && !NodeIsAway().IsMatch(text)
+    internal static bool IsForOperators(LogEvent logEvent) =>
+        logEvent.LogClass.Namespace is not { } name || !name.StartsWith("Akka", StringComparison.Ordinal)
+        || (logEvent.LogLevel() > LogLevel.InfoLevel && Text(logEvent.Message) is var text && !ExpectedClusterWarning().IsMatch(text)
             && !text.Contains(UndecodableMessage, StringComparison.Ordinal));
 
     [GeneratedRegex(
@@ -45,5 +45,5 @@ public sealed partial class NodeLogLines : LogLines
         | ^Unable\ to\ (ADD|REMOVE)\ channel | ^Half-close\ failed
         """,
         RegexOptions.Singleline | RegexOptions.IgnorePatternWhitespace | RegexOptions.CultureInvariant)]
-    private static partial Regex NodeIsAway();
+    private static partial Regex ExpectedClusterWarning();
 }

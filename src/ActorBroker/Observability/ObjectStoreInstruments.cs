@@ -9,7 +9,7 @@ internal sealed record ObjectStoreReadings(long PendingBytes, TimeSpan Overdue, 
 /// <summary>The metrics of a node's object store, over the partitions that the node leads.</summary>
 internal static class ObjectStoreInstruments
 {
-    public static void Show(Meter meter, INodeReadings node)
+    public static void Show(Meter meter, INodeMetricsSource node)
     {
         Gauge("size", "By", "Size in the object store of the partitions that this node leads.",
             _ => node.Led.Sum(each => each.Figures.RemoteBytes));

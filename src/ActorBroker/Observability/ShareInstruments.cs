@@ -3,11 +3,11 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Observability;
 
-/// <summary>The part of <see cref="INodeReadings"/> about share groups.</summary>
+/// <summary>The part of <see cref="INodeMetricsSource"/> about share groups.</summary>
 internal interface IShareReadings
 {
     /// <summary>The unfinished records of the share groups that this node coordinates.</summary>
-    IEnumerable<GroupPosition> ShareLags { get; }
+    IEnumerable<GroupOffsetReading> ShareLags { get; }
 
     /// <summary>The partitions that this node delivers to share groups.</summary>
     IEnumerable<KeyValuePair<(string Group, TopicPartition Partition), ShareCounters>> Shares { get; }

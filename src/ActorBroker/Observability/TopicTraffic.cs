@@ -35,7 +35,7 @@ internal sealed class TopicTraffic
         Interlocked.Add(ref _cancelled, cancelled);
     }
 
-    public void GaveUp(long records) => Interlocked.Add(ref _deadLetters, records);
+    public void DeadLettered(long records) => Interlocked.Add(ref _deadLetters, records);
 
     public void Wrote(long records, long bytes)
     {

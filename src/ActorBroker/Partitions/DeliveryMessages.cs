@@ -33,10 +33,10 @@ internal sealed record DeadLettersWritten(byte[] Batch, string? Problem);
 internal sealed record PassDeadLetters(
     [property: JsonPropertyName("Call")] Guid Call,
     [property: JsonPropertyName("To")] TopicPartition To,
-    [property: JsonPropertyName("Batch")] byte[] Batch) : INodeLetter, IDeadLetterMessage;
+    [property: JsonPropertyName("Batch")] byte[] Batch) : ICoordinatorRpc, IDeadLetterMessage;
 
 /// <summary>Reply to <see cref="PassDeadLetters"/>.</summary>
 /// <param name="Problem">Null: the batch is committed.</param>
 internal sealed record DeadLettersPassed(
     [property: JsonPropertyName("Call")] Guid Call,
-    [property: JsonPropertyName("Problem")] string? Problem) : INodeLetter, IDeadLetterMessage;
+    [property: JsonPropertyName("Problem")] string? Problem) : ICoordinatorRpc, IDeadLetterMessage;

@@ -33,7 +33,7 @@ internal sealed class LeadershipChecks(NodeId node, PublishedImage metadata, Par
         List<object> reports = [];
         if (_cleanScans < ScansToSettle)
         {
-            reports = [.. _reconciler.Corrections(image), .. _lost.Look(image)];
+            reports = [.. _reconciler.Corrections(image), .. _lost.Scan(image)];
             _leaderless = LeaderlessPartitions.Find(metadata, directory, node);
             _cleanScans = reports.Count == 0 ? _cleanScans + 1 : 0;
         }

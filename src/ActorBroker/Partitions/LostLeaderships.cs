@@ -12,7 +12,7 @@ internal sealed class LostLeaderships(NodeId node, PartitionDirectory directory)
     private HashSet<(TopicPartition, LeaderEpoch)> _before = [];
 
     /// <summary>The lost leaderships that the previous scan found too.</summary>
-    public IReadOnlyList<FollowersLag> Look(ClusterImage image)
+    public IReadOnlyList<FollowersLag> Scan(ClusterImage image)
     {
         HashSet<(TopicPartition, LeaderEpoch)> found = [];
         List<FollowersLag> lasting = [];

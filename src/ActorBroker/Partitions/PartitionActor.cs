@@ -26,7 +26,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
     private object? _stored;
     private bool _isClosing;
 
-    public PartitionActor(PartitionIdentity identity)
+    public PartitionActor(PartitionContext identity)
     {
         (Identity, Topic, Grace) = (identity, identity.Topic, new SlowDiskGrace(identity.Storage.Clock));
         State = new RecoveringState(this, stored: null);
@@ -34,7 +34,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
 
     public override string PersistenceId => NodeStorage.PersistenceIdOf(Identity.Name, Identity.TopicId);
 
-    public PartitionIdentity Identity { get; }
+    public PartitionContext Identity { get; }
 
     public IActorContext ActorContext { get; } = Context;
 
@@ -49,7 +49,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
     /// <summary>The topic's current settings.</summary>
     public TopicSettings Topic { get; set; }
 
-    public PeersSeen Peers { get; set; } = PeersSeen.Empty;
+    public PeerLiveness Peers { get; set; } = PeerLiveness.Empty;
 
     /// <summary>Whether the replica exchanges Raft messages and gets ticks. Otherwise it is a group of one, which needs neither.</summary>
     public bool HasPeers { get; set; }
@@ -57,7 +57,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
     /// <summary>The highest term that is on the disk.</summary>
     public int DurableTerm { get; private set; }
 
-    public static Props Props(PartitionIdentity identity) =>
+    public static Props Props(PartitionContext identity) =>
         new(PartitionMailbox.DeploymentOf(identity.Name), typeof(PartitionActor), identity);
 
     public T Enter<T>(T state)
@@ -96,7 +96,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
 
     /// <summary>Leaves the current state and recovers in a new term. Requests are stashed until that is durable.</summary>
     /// <param name="stored">Needed only if the replica will have peers.</param>
-    public void Reopen(Assign assignment, ReplicaState? stored = null)
+    public void Reopen(ReplicaAssignment assignment, ReplicaState? stored = null)
     {
         var isCompacting = State is IActiveState { Replica.Upkeep.IsCompacting: true };
         Abandon();
@@ -104,7 +104,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
     }
 
     /// <summary>Leaves <see cref="FailedState"/>, and recovers from what is stored, as after a crash of the process.</summary>
-    public void RecoverAgain(Assign assignment, bool wasCompacting)
+    public void RecoverAgain(ReplicaAssignment assignment, bool wasCompacting)
     {
         Abandon();
         EnterRecovering().Restart(assignment with { Suspended = null }, wasCompacting);    // a role from its passivation is out of date
@@ -144,13 +144,13 @@ internal sealed class PartitionActor : UntypedPersistentActor
     }
 
     /// <summary>Produce path 3/8 (a): passes each message to the current state. On the leader, <see cref="LeaderState.HandleWrite"/> takes
-    /// the append. Next: <see cref="LeaderRole.OnAppend"/>.</summary>
+    /// the append. Next: <see cref="LeaderRequestHandler.OnAppend"/>.</summary>
     protected override void OnCommand(object message)
     {
         _isClosing |= message is ClosePartition;
         try
         {
-            if (message is Assign { IsGroup: false } assignment && DropsPeers(assignment))
+            if (message is ReplicaAssignment { IsGroup: false } assignment && DropsPeers(assignment))
             {
                 OnUncleanElection(assignment);
             }
@@ -163,7 +163,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
         }
         catch (LogIOException cause)
         {
-            if (UnansweredRequest(message) is { } id)
+            if (UnacknowledgedRequest(message) is { } id)
             {
                 Sender.Tell(new FetchRefused(id, FetchError.DiskFailed, Offset.None, Offset.None));
             }
@@ -205,7 +205,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
         Log.Error("{0}: hard state cannot be read: {1}", Identity.Name, reason.Message);
 
     /// <summary>Requests that a storage error interrupts before they are queued anywhere.</summary>
-    private static RequestId? UnansweredRequest(object message) => message switch
+    private static RequestId? UnacknowledgedRequest(object message) => message switch
     {
         Fetch fetch => fetch.Id,
         CompleteFetch complete => complete.Id,
@@ -217,8 +217,8 @@ internal sealed class PartitionActor : UntypedPersistentActor
 
     /// <summary>Messages that need no response, and may arrive after the state that they were meant for.</summary>
     private static bool IsIgnorable(object message) =>
-        message is TransactionChecked or CompleteFetch or AbandonFetch or RoomFree or DrainTick or FlushTick or Flushed or FlushFailed
-            or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or Assign or ReplicaTick or HandOverLeadership
+        message is TransactionChecked or CompleteFetch or AbandonFetch or MemoryAvailable or DrainTick or FlushTick or Flushed or FlushFailed
+            or ApplyRetention or CleaningTick or DeliveryTick or DeadLettersWritten or ReplicaAssignment or ReplicaTick or TransferLeadership
             or CleaningCancelled or TierTick or SpaceTick or LeaveFullDisk;
 
     /// <summary>A group of one stores only its term, because the journal keeps the state of every passivated partition in memory.</summary>
@@ -242,7 +242,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
             case Reconfigure reconfigure:
                 Topic = reconfigure.Settings;
                 break;
-            case PeersSeen seen:
+            case PeerLiveness seen:
                 Peers = seen;
                 break;
             case Passivate:
@@ -256,7 +256,7 @@ internal sealed class PartitionActor : UntypedPersistentActor
                 break;
             default:
                 if (!Refusals.Refuse(message, Sender, Self, AppendError.NotLeader, FetchError.NotLeader)
-                    && !CleaningRole.Decline(message, Sender) && !IsIgnorable(message))
+                    && !CompactionScheduler.Decline(message, Sender) && !IsIgnorable(message))
                 {
                     Unhandled(message);
                 }
@@ -266,10 +266,10 @@ internal sealed class PartitionActor : UntypedPersistentActor
     }
 
     /// <summary>A single replica may have failed before it learned of the peers that are dropped now.</summary>
-    private bool DropsPeers(Assign assignment) => HasPeers ? State is not StoppedState : State is FailedState && assignment.IsLeftAlone;
+    private bool DropsPeers(ReplicaAssignment assignment) => HasPeers ? State is not StoppedState : State is FailedState && assignment.IsLeftAlone;
 
     /// <summary>The operator has dropped the other replicas: this one leads with whatever its log holds.</summary>
-    private void OnUncleanElection(Assign assignment)
+    private void OnUncleanElection(ReplicaAssignment assignment)
     {
         if (State is IActiveState active)
         {

@@ -35,7 +35,7 @@ public sealed record PartitionRoute(
     public NodeId Followed { get; init; } = NodeId.None;
 
     /// <summary>Null if the actor is not a partition reference.</summary>
-    internal PartitionFigures? Figures => (Actor as PartitionRef)?.Figures;
+    internal PartitionMetrics? Metrics => (Actor as PartitionRef)?.Metrics;
 
     public bool ServesReaders => Fenced is null || IsReadable;
 
@@ -50,18 +50,18 @@ internal class PartitionDirectory
     private readonly ConcurrentDictionary<TopicPartition, PartitionRoute> _routes = new(concurrencyLevel: 1, capacity: 31);
     private RouteView _view;
     private long _elections;
-    private PeersSeen _peers = PeersSeen.Empty;
+    private PeerLiveness _peers = PeerLiveness.Empty;
 
     public PartitionDirectory() => _view = new RouteView(_routes);
 
     /// <summary>The traffic of every topic that this node has hosted.</summary>
-    public virtual TrafficBook Traffic { get; } = new();
+    public virtual TopicTrafficTable Traffic { get; } = new();
 
     /// <summary>The elections won by this node since it started.</summary>
     public long Elections => Interlocked.Read(ref _elections);
 
     /// <summary>The sessions with the nodes that share partitions with this one.</summary>
-    public PeersSeen Peers
+    public PeerLiveness Peers
     {
         get => Volatile.Read(ref _peers);
         set => Volatile.Write(ref _peers, value);

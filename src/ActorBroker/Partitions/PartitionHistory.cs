@@ -8,9 +8,9 @@ namespace ActorBroker.Partitions;
 
 /// <summary>What a replica knows about its election.</summary>
 /// <param name="Former">The last leader that it knew; <see cref="NodeId.None"/> if none since it started.</param>
-/// <param name="IsHandedOver">That leader transferred leadership to it.</param>
+/// <param name="IsTransferred">That leader transferred leadership to it.</param>
 /// <param name="Peers">Its peer sessions.</param>
-internal sealed record Succession(NodeId Former, bool IsHandedOver, PeersSeen Peers);
+internal sealed record Succession(NodeId Former, bool IsTransferred, PeerLiveness Peers);
 
 /// <summary>Records the elections and failures of this node's partitions as cluster events. The replica knows how it was elected, and the image shows why.</summary>
 internal static class PartitionHistory
@@ -19,7 +19,7 @@ internal static class PartitionHistory
 
     /// <summary>Records nothing for a single replica or a partition's initial leader.</summary>
     /// <param name="image">The image before the election.</param>
-    public static void AddElection(this EventTrail trail, LeaderElected elected, ClusterImage image)
+    public static void AddElection(this EventRecorder trail, LeaderElected elected, ClusterImage image)
     {
         if (elected.Succession is not { } succession || elected.Partition.Topic == TopicNames.ClusterEvents
             || image.Topic(elected.TopicId)?.Partition(elected.Partition.Partition) is not { } partition || partition.Epoch >= elected.Epoch)
@@ -30,7 +30,7 @@ internal static class PartitionHistory
         var (leader, former) = (elected.Leader, succession.Former == NodeId.None ? partition.Leader : succession.Former);
         var isAnother = former != leader && former != NodeId.None;
         var cause = !isAnother ? WhyElectedAgain(succession, partition, leader)
-            : succession.IsHandedOver ? $"node {former} transferred leadership, {WhyHandedOver(image, partition, former, leader)}"
+            : succession.IsTransferred ? $"node {former} transferred leadership, {WhyTransferred(image, partition, former, leader)}"
             : succession.Peers.Sessions.GetValueOrDefault(former.Value) == PeerSession.None ? $"the connection to node {former}, the previous leader, was lost"
             : $"node {former}, the previous leader, was silent for an election timeout";
         trail.Add(new CausalEvent(EventKinds.Election, $"node {leader} took the lead of {Partitions}", cause)
@@ -41,7 +41,7 @@ internal static class PartitionHistory
         });
     }
 
-    public static void AddFence(this EventTrail trail, PartitionFenced fenced) => trail.Add(
+    public static void AddFailure(this EventRecorder trail, PartitionFenced fenced) => trail.Add(
         new CausalEvent(EventKinds.Fence, $"node {trail.Node} fenced {Partitions} against {(fenced.IsReadable ? "producers" : "all clients")}", fenced.Reason)
         {
             Partitions = [fenced.Partition],
@@ -53,7 +53,7 @@ internal static class PartitionHistory
         : partition is { Replicas.Length: 1, Move: not null } ? "a reassignment of a single replica starts with a new epoch"
         : "its replica was restarted, and was elected";
 
-    private static string WhyHandedOver(ClusterImage image, PartitionImage partition, NodeId former, NodeId leader) => image.Nodes.GetValueOrDefault(former) switch
+    private static string WhyTransferred(ClusterImage image, PartitionImage partition, NodeId former, NodeId leader) => image.Nodes.GetValueOrDefault(former) switch
     {
         { IsLeaving: true } => "as it is being stopped",
         { IsDrained: true } => "as it is drained",

@@ -22,18 +22,18 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
     private readonly HostedNode _node;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly RoutePublisher _routes;
-    private readonly KnownLogs _known;
+    private readonly StartupLogSummaries _known;
     private readonly PartitionActivator _activator;
     private readonly IdlePartitions _idle;
-    private readonly ReplicaGroups _groups;
+    private readonly ActiveReplicaTicker _groups;
     private readonly SummaryJournal _journal;
     private readonly PassivatedRaft _raft;
-    private readonly PassivatedGroups _passivated;
+    private readonly PassivatedReplicaScheduler _passivated;
     private readonly PartitionRegistry _registry;
     private IActorRef? _closeRequester;
 
     /// <param name="throttleOf">A node's replication throttle. Called from any thread.</param>
-    /// <param name="watch">The node's <see cref="PeerWatchActor"/>.</param>
+    /// <param name="watch">The node's <see cref="PeerLivenessActor"/>.</param>
     public PartitionHostActor(
         NodeId node, TopicSettings defaults, PartitionSettings settings, CleanerSettings cleaning, int flushThreads, NodeStorage storage,
         PartitionDirectory directory, Func<NodeId, NodeThrottle?> throttleOf, IReplicaPeers peers, IActorRef watch)
@@ -42,14 +42,14 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         var tiering = new TierResources(settings.UploadsMax, cleaning, storage.Clock);
         _node = new HostedNode(node, defaults, settings, storage, directory, workers, tiering);
         _routes = new RoutePublisher(directory);
-        _known = new KnownLogs(storage, settings);
+        _known = new StartupLogSummaries(storage, settings);
         _journal = new SummaryJournal(Context, storage);
-        _activator = new PartitionActivator(Context, _node, new CatchUpPace(storage.Clock, throttleOf), peers, _journal);
+        _activator = new PartitionActivator(Context, _node, new ReplicationThrottle(storage.Clock, throttleOf), peers, _journal);
         var roles = new PassivatedRoles(node, _routes, Context.Parent);
         _raft = new PassivatedRaft(Self, _node, peers, _journal, _activator, roles);
-        _passivated = new PassivatedGroups(_node, _raft, roles);
+        _passivated = new PassivatedReplicaScheduler(_node, _raft, roles);
         _idle = new IdlePartitions(settings, _activator.Active);
-        _groups = new ReplicaGroups(node, _activator.Active, _activator.Turns, storage.Clock, watch, _passivated);
+        _groups = new ActiveReplicaTicker(node, _activator.Active, _activator.Turns, storage.Clock, watch, _passivated);
         _registry = new PartitionRegistry(Context, _node, _activator, _groups, _known, _routes, _passivated, _journal);
 
         ReceiveForGroups();
@@ -65,7 +65,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         Receive<ApplyRetention>(OnApplyRetention);
         Receive<ClosePartitions>(_ => OnClose());
         Receive<IdleTick>(_ => _idle.OnTick());
-        Receive<HandOverPartition>(OnTransferLeadership);
+        Receive<TransferPartitionLeadership>(OnTransferLeadership);
         Receive<ActivatePartition>(OnActivate);
         Receive<FolderDeleted>(OnFolderDeleted);
         Receive<MeasureDisk>(workers.Measure);
@@ -86,7 +86,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         FolderSweep.DeleteLeftovers(_node.Storage.Files, _node.Storage.PartitionsFolder, _log);
         _known.Read(_log);
         _journal.Read(_log);
-        Timers.StartPeriodicTimer(nameof(ReplicaTick), ReplicaTick.Instance, ReplicaGroups.Tick);
+        Timers.StartPeriodicTimer(nameof(ReplicaTick), ReplicaTick.Instance, ActiveReplicaTicker.Tick);
         if (_node.Settings.IdleTimeout is { } timeout)
         {
             Timers.StartPeriodicTimer(nameof(IdleTick), new IdleTick(), timeout / IdlePartitions.TicksPerTimeout);
@@ -95,7 +95,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
 
     private void ReceiveForGroups()
     {
-        Receive<ReplicaMail>(OnPeerMessage);
+        Receive<ReplicaEnvelope>(OnPeerMessage);
         Receive<FlushOutbox>(_ => _raft.FlushOutbox());
         Receive<FlushSummaries>(_ => _journal.Flush());
         Receive<PassivatedStatesWritten>(written =>
@@ -109,21 +109,21 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
             _passivated.OnTick();
             _idle.OnReplicaTick();
         });
-        Receive<PeersSeen>(seen =>
+        Receive<PeerLiveness>(seen =>
         {
             _node.Directory.Peers = seen;
             _groups.OnPeersSeen(seen);
             _passivated.OnPeersSeen(seen, _registry.All);
         });
-        Receive<HandOverLeaderships>(_ =>
+        Receive<TransferAllLeaderships>(_ =>
         {
             _passivated.OnStopping(_registry.All);
-            _groups.HandOver(Sender);
+            _groups.TransferLeaderships(Sender);
         });
     }
 
     /// <summary>The sender is the route of a replica that was passivated when the message arrived.</summary>
-    private void OnPeerMessage(ReplicaMail received)
+    private void OnPeerMessage(ReplicaEnvelope received)
     {
         var route = (PartitionRef)Sender;
         if (_registry.Find(route.Name) is { Replica: { } replica } partition && partition.Route == route)
@@ -148,7 +148,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         From<FollowersLag>((_, lag) => Context.Parent.Tell(lag));
         From<ReplicaLost>(OnReplicaLost);
         From<GroupChanged>((_, changed) => Context.Parent.Tell(changed));
-        From<ClientsRedirected>(_routes.IsReplaced);
+        From<ClientsRedirected>(_routes.SetRedirected);
         From<PassivationDeclined>((partition, _) => _idle.OnPassivationDeclined(partition));
         From<LogClosed>((partition, closed) => partition.Closed = closed.Log);
         From<ReplicaPassivated>((partition, passivated) => partition.Passivation = passivated);
@@ -193,7 +193,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         (partition.IsLeading, partition.HasLostRecords) = (true, false);
         if (isNewTerm)
         {
-            _routes.Leads(partition, elected.Epoch);
+            _routes.SetLeader(partition, elected.Epoch);
             Context.Parent.Tell(elected);
         }
 
@@ -203,7 +203,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
     private void OnFollowerBegun(HostedPartition partition, FollowerBegun follower)
     {
         partition.IsLeading = false;
-        _routes.Follows(partition, follower.Epoch, follower.Leader);
+        _routes.SetFollower(partition, follower.Epoch, follower.Leader);
         _idle.OnOpened(partition);
         _groups.OnFollowerBegun();
     }
@@ -236,8 +236,8 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
 
     private void Publish(HostedPartition partition, PartitionFenced failure)
     {
-        _routes.IsFenced(partition, failure);
-        _groups.OnFenced(partition);
+        _routes.SetFailed(partition, failure);
+        _groups.OnFailed(partition);
         Context.Parent.Tell(failure);
     }
 
@@ -249,12 +249,12 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         }
     }
 
-    private void OnTransferLeadership(HandOverPartition command)
+    private void OnTransferLeadership(TransferPartitionLeadership command)
     {
         var partition = _registry.Find(command.TopicId, command.Partition);
         if (partition is { IsGroup: true, Actor: not null })
         {
-            partition.Route.TellActor(new HandOverLeadership(command.To));
+            partition.Route.TellActor(new TransferLeadership(command.To));
         }
         else if (partition?.Replica is { } replica)
         {
@@ -326,7 +326,7 @@ internal sealed class PartitionHostActor : ReceiveActor, IWithTimers
         }
 
         _registry.ReleaseDiskTurn(terminated.ActorRef);
-        _idle.GoOn();
+        _idle.PassivateNext();
         RespondIfClosed();
     }
 

@@ -27,17 +27,17 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     private const int ParkedFetchesMax = 16;
 
     private static readonly Waiting Closed = new(null, null, null, null);
-    private Way _way = Closed;
-    private int _passing;
+    private RouteState _state = Closed;
+    private int _forwarding;
     private bool _isUsed;
     private volatile bool _hostRunsRaft;
-    private int _quietTicks;
+    private int _idleTicks;
     private ImmutableList<IInternalActorRef>? _watchers;
 
     public TopicPartition Name => name;
 
     /// <summary>The partition's metrics, which survive passivation.</summary>
-    public PartitionFigures Figures { get; init; } = new(new TopicTraffic());
+    public PartitionMetrics Metrics { get; init; } = new(new TopicTraffic());
 
     /// <summary>Not cached: it is rarely needed, and a node may have very many partitions.</summary>
     public override ActorPath Path => (owner.Path / name.ToString()).WithUid(uid);
@@ -45,12 +45,12 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     public override IActorRefProvider Provider => ((IInternalActorRef)owner).Provider;
 
     /// <summary>The partition has no actor, and no request needs one.</summary>
-    public bool IsAsleep => Volatile.Read(ref _way) is Waiting { Passivated: not null };
+    public bool IsPassivated => Volatile.Read(ref _state) is Waiting { Passivated: not null };
 
     /// <summary>Messages go to an actor.</summary>
-    public bool IsOpen => Volatile.Read(ref _way) is Awake;
+    public bool IsOpen => Volatile.Read(ref _state) is Active;
 
-    /// <summary>Whether a message that keeps the partition active has arrived since the last <see cref="CountQuietTicks"/>.</summary>
+    /// <summary>Whether a message that keeps the partition active has arrived since the last <see cref="CountIdleTicks"/>.</summary>
     public bool IsUsed => Volatile.Read(ref _isUsed);
 
     /// <summary>Raft messages without records go to the host, and do not activate the replica.</summary>
@@ -61,25 +61,25 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     }
 
     /// <summary>Counts a tick, and returns the number of consecutive idle ticks.</summary>
-    public int CountQuietTicks()
+    public int CountIdleTicks()
     {
-        _quietTicks = IsUsed ? 0 : _quietTicks + 1;
+        _idleTicks = IsUsed ? 0 : _idleTicks + 1;
         Volatile.Write(ref _isUsed, false);
-        return _quietTicks;
+        return _idleTicks;
     }
 
     /// <summary>Delivers the buffered messages to the actor, and forwards all later ones.</summary>
     public void Open(IActorRef actor)
     {
-        _quietTicks = 0;
-        var open = new Awake(actor);
-        while (Volatile.Read(ref _way) is Waiting waiting)
+        _idleTicks = 0;
+        var open = new Active(actor);
+        while (Volatile.Read(ref _state) is Waiting waiting)
         {
             if (waiting.Count == 0)
             {
-                Interlocked.CompareExchange(ref _way, open, waiting);
+                Interlocked.CompareExchange(ref _state, open, waiting);
             }
-            else if (Interlocked.CompareExchange(ref _way, Closed, waiting) == waiting)
+            else if (Interlocked.CompareExchange(ref _state, Closed, waiting) == waiting)
             {
                 foreach (var (message, sender) in waiting.InOrder())
                 {
@@ -92,15 +92,15 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     /// <summary>Starts buffering; all earlier messages are then in the actor's mailbox. Returns false, and stays open, if a message is being forwarded.</summary>
     public bool TryClose()
     {
-        var awake = Volatile.Read(ref _way) as Awake;
-        Check.That(awake is not null);
-        Interlocked.Exchange(ref _way, Closed);
-        if (Volatile.Read(ref _passing) == 0)
+        var active = Volatile.Read(ref _state) as Active;
+        Check.That(active is not null);
+        Interlocked.Exchange(ref _state, Closed);
+        if (Volatile.Read(ref _forwarding) == 0)
         {
             return true;
         }
 
-        Open(awake.Actor);
+        Open(active.Actor);
         return false;
     }
 
@@ -109,10 +109,10 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     /// <returns>False if such a message is already waiting.</returns>
     public bool TryPassivate(PassivatedLog log)
     {
-        Figures.Show(log.End, log.End, log.Bytes);    // all of it is committed
-        while (Volatile.Read(ref _way) is Waiting waiting && (waiting.Count == 0 || waiting.Passivated is not null))
+        Metrics.Show(log.End, log.End, log.Bytes);    // all of it is committed
+        while (Volatile.Read(ref _state) is Waiting waiting && (waiting.Count == 0 || waiting.Passivated is not null))
         {
-            if (Interlocked.CompareExchange(ref _way, new Waiting(log, null, null, null), waiting) == waiting)
+            if (Interlocked.CompareExchange(ref _state, new Waiting(log, null, null, null), waiting) == waiting)
             {
                 foreach (var (fetch, consumer) in waiting.InOrder())
                 {
@@ -129,7 +129,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     /// <summary>The partition has left this node or has failed: buffered and future messages are refused.</summary>
     public void End(AppendError append = AppendError.NotLeader, FetchError fetch = FetchError.NotLeader)
     {
-        var before = Interlocked.Exchange(ref _way, Ended.With(append, fetch));
+        var before = Interlocked.Exchange(ref _state, Ended.With(append, fetch));
         if (before is Waiting waiting)
         {
             foreach (var (message, sender) in waiting.InOrder())
@@ -149,7 +149,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
         if (message is Watch watch)
         {
             ImmutableInterlocked.Update(ref _watchers, (watchers, added) => (watchers ?? []).Add(added), watch.Watcher);
-            if (Volatile.Read(ref _way) is Ended)
+            if (Volatile.Read(ref _state) is Ended)
             {
                 TellTerminated(watch.Watcher);    // a duplicate notification is harmless
             }
@@ -162,7 +162,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
 
     protected override void TellInternal(object message, IActorRef sender)
     {
-        if (_hostRunsRaft && message is ReplicaMail { Records: null })
+        if (_hostRunsRaft && message is ReplicaEnvelope { Records: null })
         {
             owner.Tell(message, this);
         }
@@ -176,38 +176,38 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     public void TellActor(object message, IActorRef? sender = null)
     {
         // Monitoring, retention checks and heartbeats do not keep a partition active.
-        if (!_isUsed && message is not (FindOffset or MeasureLog or ApplyRetention or ReplicaMail { Records: null }))
+        if (!_isUsed && message is not (FindOffset or MeasureLog or ApplyRetention or ReplicaEnvelope { Records: null }))
         {
             Volatile.Write(ref _isUsed, true);
         }
 
-        Interlocked.Increment(ref _passing);
-        if (Volatile.Read(ref _way) is Awake awake)
+        Interlocked.Increment(ref _forwarding);
+        if (Volatile.Read(ref _state) is Active active)
         {
             try
             {
-                awake.Actor.Tell(message, sender);
+                active.Actor.Tell(message, sender);
             }
             finally
             {
-                Interlocked.Decrement(ref _passing);
+                Interlocked.Decrement(ref _forwarding);
             }
         }
         else
         {
-            Interlocked.Decrement(ref _passing);
-            Keep(message, sender);
+            Interlocked.Decrement(ref _forwarding);
+            BufferOrServe(message, sender);
         }
     }
 
-    private void Keep(object message, IActorRef? sender)
+    private void BufferOrServe(object message, IActorRef? sender)
     {
         while (true)
         {
-            var way = Volatile.Read(ref _way);
-            if (way is not Waiting waiting)
+            var state = Volatile.Read(ref _state);
+            if (state is not Waiting waiting)
             {
-                if (way is Ended ended)
+                if (state is Ended ended)
                 {
                     Refusals.Refuse(message, sender, this, ended.Append, ended.Fetch);
                 }
@@ -219,9 +219,9 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
                 return;
             }
 
-            if (waiting.Passivated is { } log && log.Answer(message) is { } answer)
+            if (waiting.Passivated is { } log && log.Respond(message) is { } response)
             {
-                sender?.Tell(answer, this);
+                sender?.Tell(response, this);
                 return;
             }
 
@@ -242,7 +242,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
                 return;
             }
 
-            if (Interlocked.CompareExchange(ref _way, new Waiting(null, waiting, message, sender), waiting) == waiting)
+            if (Interlocked.CompareExchange(ref _state, new Waiting(null, waiting, message, sender), waiting) == waiting)
             {
                 if (waiting.Passivated is not null)
                 {
@@ -273,7 +273,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
             next = new Waiting(log, next, (Fetch)message with { WasParked = true }, consumer);
         }
 
-        if (Interlocked.CompareExchange(ref _way, next, waiting) != waiting)
+        if (Interlocked.CompareExchange(ref _state, next, waiting) != waiting)
         {
             return false;
         }
@@ -290,14 +290,14 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
         watcher.SendSystemMessage(new DeathWatchNotification(this, existenceConfirmed: true, addressTerminated: false));
 
     /// <summary>The routing state, which decides what happens to a message.</summary>
-    private abstract class Way;
+    private abstract class RouteState;
 
-    private sealed class Awake(IActorRef actor) : Way
+    private sealed class Active(IActorRef actor) : RouteState
     {
         public IActorRef Actor => actor;
     }
 
-    private sealed class Ended(AppendError append, FetchError fetch) : Way
+    private sealed class Ended(AppendError append, FetchError fetch) : RouteState
     {
         private static readonly Ended Gone = new(AppendError.NotLeader, FetchError.NotLeader);
 
@@ -311,7 +311,7 @@ internal sealed class PartitionRef(TopicPartition name, IActorRef owner, long ui
     /// <summary>An immutable linked list of the buffered messages, newest first.</summary>
     /// <param name="passivated">The log while the partition is passivated and only parked fetches wait; otherwise null.</param>
     /// <param name="before">Null, like <paramref name="message"/>, for the empty list.</param>
-    private sealed class Waiting(PassivatedLog? passivated, Waiting? before, object? message, IActorRef? sender) : Way
+    private sealed class Waiting(PassivatedLog? passivated, Waiting? before, object? message, IActorRef? sender) : RouteState
     {
         public PassivatedLog? Passivated => passivated;
 

@@ -37,7 +37,7 @@ internal static class Refusals
             case DeleteRecords refused:
                 Refuse(refused.Id);
                 return true;
-            case ReplicaMail refused:
+            case ReplicaEnvelope refused:
                 refused.Records?.Dispose();
                 return true;
             default:

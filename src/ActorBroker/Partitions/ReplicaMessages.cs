@@ -23,10 +23,10 @@ internal sealed record ReplicaUnquiesced
 
 /// <summary>Command to a <see cref="PartitionActor"/>: transfer leadership, if it leads. Not answered.</summary>
 /// <param name="To">The required successor; null for the most suitable voter.</param>
-internal sealed record HandOverLeadership(NodeId? To = null);
+internal sealed record TransferLeadership(NodeId? To = null);
 
 /// <summary>Command to <see cref="PartitionHostActor"/>: if this node leads the partition, transfer leadership to the given node.</summary>
-internal sealed record HandOverPartition(Guid TopicId, int Partition, NodeId To);
+internal sealed record TransferPartitionLeadership(Guid TopicId, int Partition, NodeId To);
 
 /// <summary>Event from a <see cref="PartitionActor"/> to its parent: it is a follower in this epoch.</summary>
 /// <param name="Leader"><see cref="NodeId.None"/> while no leader is known.</param>
@@ -39,8 +39,8 @@ internal sealed record ClientsRedirected(LeaderEpoch Epoch, NodeId Leader);
 /// <summary>Event from a partition's leader: its Raft group has the members that the reassignment requires. Repeated until the metadata shows it.</summary>
 internal sealed record GroupChanged(long Move, Guid TopicId, int Partition, int Epoch);
 
-/// <summary>Command to <see cref="PartitionHostActor"/>: transfer the leadership of all replicated partitions. Answered by <see cref="LeadershipHandedOver"/>.</summary>
-internal sealed record HandOverLeaderships;
+/// <summary>Command to <see cref="PartitionHostActor"/>: transfer the leadership of all replicated partitions. Answered by <see cref="LeadershipTransferred"/>.</summary>
+internal sealed record TransferAllLeaderships;
 
 /// <summary>Reply: the leadership transfers have completed or timed out.</summary>
-internal sealed record LeadershipHandedOver;
+internal sealed record LeadershipTransferred;

@@ -39,7 +39,7 @@ internal sealed class SmallMessageQueue : IMessageQueue, IUnboundedDequeBasedMes
         lock (_gate)
         {
             _messages.Enqueue(envelope);
-            _opensOrClosesLog |= envelope.Message is Assign or Passivate or ClosePartition or DeletePartition;
+            _opensOrClosesLog |= envelope.Message is ReplicaAssignment or Passivate or ClosePartition or DeletePartition;
         }
     }
 

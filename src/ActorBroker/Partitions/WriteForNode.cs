@@ -11,11 +11,11 @@ internal sealed record WriteForNode(
     [property: JsonPropertyName("Partition")] int Partition,
     [property: JsonPropertyName("Value")] byte[] Value,
     [property: JsonPropertyName("From")] int From = -1,
-    [property: JsonPropertyName("Correlation")] long Correlation = 0) : INodeLetter;
+    [property: JsonPropertyName("Correlation")] long Correlation = 0) : ICoordinatorRpc;
 
 /// <summary>Reply: the record of a <see cref="WriteForNode"/> is committed. It may be lost too.</summary>
 internal sealed record WrittenForNode(
     [property: JsonPropertyName("Topic")] string Topic,
     [property: JsonPropertyName("Partition")] int Partition,
     [property: JsonPropertyName("Offset")] long Offset,
-    [property: JsonPropertyName("Correlation")] long Correlation) : INodeLetter;
+    [property: JsonPropertyName("Correlation")] long Correlation) : ICoordinatorRpc;

@@ -24,7 +24,7 @@ internal static class FormerStateFile
     private const int FrameBytesMax = 64 * ByteSizes.MiB;
 
     /// <summary>The only event that is not a complete state.</summary>
-    private const string Promise = "handed-over-1";
+    private const string HandedOverManifest = "handed-over-1";
 
     private static ReadOnlySpan<byte> Magic => "ABSTATE1"u8;
 
@@ -114,7 +114,7 @@ internal static class FormerStateFile
         read = new StateEvent(
             id,
             BinaryPrimitives.ReadInt64LittleEndian(body),
-            IsWhole: manifest != Promise,
+            IsWhole: manifest != HandedOverManifest,
             BinaryPrimitives.ReadInt32LittleEndian(body[8..]),
             manifest,
             body[(14 + manifestBytes)..].ToArray(),

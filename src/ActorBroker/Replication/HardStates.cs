@@ -23,7 +23,7 @@ internal sealed class HardStates : IDisposable
     private Dictionary<string, List<StateEvent>> _states;
     private ILogFile? _file;
     private long _end;
-    private long _renewAt;
+    private long _compactAt;
 
     private HardStates(NodeStorage storage)
     {
@@ -126,9 +126,9 @@ internal sealed class HardStates : IDisposable
     /// <summary>Makes events durable, with one flush for all. After a failure none of them counts.</summary>
     public void Write(IReadOnlyCollection<StateEvent> events)
     {
-        if (_file is null || _end >= _renewAt)
+        if (_file is null || _end >= _compactAt)
         {
-            Renew();
+            Compact();
         }
 
         var taken = events.Where(each => !each.IsWhole && !_states.ContainsKey(KeyOf(each.Id))).SelectMany(each => FormerStateFile.Read(_storage, each.Id));
@@ -148,7 +148,7 @@ internal sealed class HardStates : IDisposable
         _end += buffer.Length;
         foreach (var each in placed)
         {
-            Note(_states, each);
+            Apply(_states, each);
             _released.Remove(each.Id);
         }
     }
@@ -158,7 +158,7 @@ internal sealed class HardStates : IDisposable
     {
         if (_file is not null)
         {
-            Renew();
+            Compact();
             Dispose();
         }
     }
@@ -186,15 +186,15 @@ internal sealed class HardStates : IDisposable
     }
 
     /// <summary>Replaces the file with one that omits superseded events and deleted partitions.</summary>
-    private void Renew()
+    private void Compact()
     {
         var (files, path) = (_storage.Files, PathIn(_storage));
         var folders = files.ListFolders(_storage.PartitionsFolder).ToHashSet();
 
         // A state without a folder stays until it is released: it may be all that shows that the replica has lost its log.
-        var living = _states.Where(state => state.Key == NodeStorage.MetadataId || !_released.Contains(state.Value[0].Id)
+        var kept = _states.Where(state => state.Key == NodeStorage.MetadataId || !_released.Contains(state.Value[0].Id)
             || folders.Contains(Path.GetFileName(_storage.LogFolderOf(state.Value[0].Id)))).ToList();
-        var (bytes, placed) = HardStatesFile.Write(living.SelectMany(state => state.Value));
+        var (bytes, placed) = HardStatesFile.Write(kept.SelectMany(state => state.Value));
         try
         {
             files.CreateFolder(_storage.MetadataFolder);
@@ -203,7 +203,7 @@ internal sealed class HardStates : IDisposable
         catch (LogIOException cause) when (_file is not null)
         {
             CompactionFailed?.Invoke(cause);
-            _renewAt += GrowthBytesMin;    // the old file is intact, and small writes may still fit
+            _compactAt += GrowthBytesMin;    // the old file is intact, and small writes may still fit
             return;
         }
 
@@ -211,9 +211,9 @@ internal sealed class HardStates : IDisposable
         files.Rename(path + ".new", path);
         files.FlushFolder(_storage.MetadataFolder);
         _file = files.Open(path);
-        _states = living.Count == _states.Count ? _states : new(living);
+        _states = kept.Count == _states.Count ? _states : new(kept);
         var next = 0;
-        foreach (var (_, events) in living)
+        foreach (var (_, events) in kept)
         {
             for (var i = 0; i < events.Count; i++)
             {
@@ -222,7 +222,7 @@ internal sealed class HardStates : IDisposable
         }
 
         _released.RemoveWhere(id => !_states.TryGetValue(KeyOf(id), out var state) || state[0].Id != id);
-        (_end, _renewAt) = (bytes.Length, (2L * bytes.Length) + GrowthBytesMin);
+        (_end, _compactAt) = (bytes.Length, (2L * bytes.Length) + GrowthBytesMin);
     }
 
     private static Dictionary<string, List<StateEvent>> StatesOf(IEnumerable<StateEvent> events)
@@ -230,13 +230,13 @@ internal sealed class HardStates : IDisposable
         var states = new Dictionary<string, List<StateEvent>>();
         foreach (var each in events)
         {
-            Note(states, each);
+            Apply(states, each);
         }
 
         return states;
     }
 
-    private static void Note(Dictionary<string, List<StateEvent>> states, StateEvent next)
+    private static void Apply(Dictionary<string, List<StateEvent>> states, StateEvent next)
     {
         var key = KeyOf(next.Id);
         if (!states.TryGetValue(key, out var state) || state[0].Id != next.Id)

@@ -13,4 +13,4 @@ internal interface IHasBytes : IPeerMessage
 }
 
 /// <summary>A message to the coordinators of another node, or from them.</summary>
-internal interface INodeLetter : IPeerMessage;
+internal interface ICoordinatorRpc : IPeerMessage;

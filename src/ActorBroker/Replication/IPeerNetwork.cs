@@ -6,7 +6,7 @@ namespace ActorBroker.Replication;
 internal interface IPeerNetwork
 {
     /// <exception cref="IOException">The connection was refused, or the address is unreachable.</exception>
-    Task<IPeerConnection> ConnectAsync(PeerPlace place, CancellationToken end);
+    Task<IPeerConnection> ConnectAsync(PeerEndpoint place, CancellationToken end);
 }
 
 /// <summary>A connection to another node's Kafka listener. Requests may be pipelined; responses arrive in order.</summary>
@@ -29,7 +29,7 @@ internal interface IPeerConnection : IDisposable
 
 /// <summary>An address at which other nodes can reach a node.</summary>
 /// <param name="IsTls">The listener uses TLS.</param>
-internal sealed record PeerPlace(
+internal sealed record PeerEndpoint(
     [property: JsonPropertyName("Host")] string Host,
     [property: JsonPropertyName("Port")] int Port,
     [property: JsonPropertyName("IsTls")] bool IsTls = false)

@@ -10,7 +10,7 @@ internal interface IReplicaPeers
     int ClusterVersion => ControlEntriesSince;
 
     /// <summary>Sends to the node of <c>Message.To</c>, and takes ownership of the records. Drops the message if the node is unreachable or the queue is full; Raft retries.</summary>
-    void Send(ReplicaMail mail);
+    void Send(ReplicaEnvelope envelope);
 
     /// <summary>Sends to the heartbeat's node, or drops it: another one follows.</summary>
     void Send(PeerHeartbeat heartbeat);

@@ -33,7 +33,7 @@ internal interface IReplicatedLogHost
     void SafetyViolated(string what);
 
     /// <summary>The group is no longer quiesced, and needs ticks again.</summary>
-    void Woke()
+    void Unquiesced()
     {
     }
 }

@@ -6,7 +6,7 @@ using ActorBroker.Topics;
 
 namespace ActorBroker.Replication;
 
-/// <summary>The connecting end of a peer link's mutual authentication. The other end is <see cref="PeerGate"/>.</summary>
+/// <summary>The connecting end of a peer link's mutual authentication. The other end is <see cref="PeerAuthenticator"/>.</summary>
 /// <remarks><code>hello(from, to, nonce) → nonce, proof; proof → ok; messages → ok; messages → ok …</code></remarks>
 internal static class PeerHandshake
 {
@@ -27,20 +27,20 @@ internal static class PeerHandshake
     public static async Task<short?> RunAsync(IPeerConnection connection, int self, int node, byte[] ticket, byte[] nonce)
     {
         var hello = new PeerHelloRequest { From = self, To = node, Nonce = nonce };
-        var answer = await AskAsync<PeerHelloResponse>(connection, self, HandshakeVersion, hello).ConfigureAwait(false);
-        if (!PeerKey.AreEqual(answer.Proof.Span, PeerKey.ProofOfListener(ticket, nonce, answer.Nonce.Span)))
+        var response = await RequestAsync<PeerHelloResponse>(connection, self, HandshakeVersion, hello).ConfigureAwait(false);
+        if (!PeerKey.AreEqual(response.Proof.Span, PeerKey.ProofOfListener(ticket, nonce, response.Nonce.Span)))
         {
             return null;
         }
 
-        var proof = new PeerProofRequest { Proof = PeerKey.ProofOfOpener(ticket, nonce, answer.Nonce.Span) };
-        await AskAsync<PeerProofResponse>(connection, self, HandshakeVersion, proof).ConfigureAwait(false);
-        return Math.Min(MessagesVersion, answer.MessagesVersionMax);
+        var proof = new PeerProofRequest { Proof = PeerKey.ProofOfOpener(ticket, nonce, response.Nonce.Span) };
+        await RequestAsync<PeerProofResponse>(connection, self, HandshakeVersion, proof).ConfigureAwait(false);
+        return Math.Min(MessagesVersion, response.MessagesVersionMax);
     }
 
     /// <summary>Sends a request and waits for its response. No other request may be in flight.</summary>
     /// <exception cref="IOException">The link is lost, or the response is invalid.</exception>
-    public static async Task<T> AskAsync<T>(IPeerConnection connection, int self, short version, IRequest request)
+    public static async Task<T> RequestAsync<T>(IPeerConnection connection, int self, short version, IRequest request)
         where T : class, IResponse
     {
         using var writer = new WireWriter();
@@ -58,8 +58,8 @@ internal static class PeerHandshake
         where T : class, IResponse
     {
         var reader = new WireReader(frame);
-        return ResponseDecoder.Decode(key, version, ref reader, out _) is T answer && reader.Error == WireError.None
-            ? answer
+        return ResponseDecoder.Decode(key, version, ref reader, out _) is T response && reader.Error == WireError.None
+            ? response
             : throw new IOException($"an invalid response to {key}");
     }
 }

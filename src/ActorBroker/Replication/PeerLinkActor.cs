@@ -5,12 +5,12 @@ using Akka.Serialization;
 
 namespace ActorBroker.Replication;
 
-/// <summary>The outbound link to one node. It sends each <see cref="IPeerMessage"/> to that node, and each <see cref="ReplicaMail"/> to a partition there. Delivery is at most once. Messages of one kind keep their order, except acknowledgements of appends; votes and responses may overtake records.</summary>
+/// <summary>The outbound link to one node. It sends each <see cref="IPeerMessage"/> to that node, and each <see cref="ReplicaEnvelope"/> to a partition there. Delivery is at most once. Messages of one kind keep their order, except acknowledgements of appends; votes and responses may overtake records.</summary>
 /// <remarks>It has two connections to the node's Kafka listener, opened on demand, so that small messages never wait behind records. It sends <see cref="TicketWanted"/> to its parent, which replies with <see cref="PeerTicket"/>.</remarks>
 internal sealed class PeerLinkActor : UntypedActor, IWithTimers
 {
     /// <summary>Consecutive failures after which the parent is notified.</summary>
-    private const int FailuresTold = 50;
+    private const int FailuresPerReport = 50;
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(500);
@@ -18,11 +18,11 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
 
     private readonly int _node;
     private readonly SerializerWithStringManifest _serializer;
-    private readonly PeerLane _short;
-    private readonly PeerLane _records;
+    private readonly PeerChannel _short;
+    private readonly PeerChannel _records;
 
     /// <summary>Acknowledgements that may take either connection, because a late one only repeats what the leader knows. That does not hold for a promise to quiesce, nor for a compaction offset, which can decrease.</summary>
-    private readonly List<ReplicaMail> _acknowledgements = [];
+    private readonly List<ReplicaEnvelope> _acknowledgements = [];
     private PeerTicket? _ticket;
     private bool _isCollecting;
 
@@ -30,8 +30,8 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     {
         (_node, _serializer) = (node, serializer);
         var space = Context.System.GetExtension<NodeStorage>()?.Space;
-        _short = new PeerLane(self, node, Self, clock) { Space = space };
-        _records = new PeerLane(self, node, Self, clock) { Space = space };
+        _short = new PeerChannel(self, node, Self, clock) { Space = space };
+        _records = new PeerChannel(self, node, Self, clock) { Space = space };
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -40,8 +40,8 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     {
         switch (message)
         {
-            case ReplicaMail mail:
-                OnMail(mail);
+            case ReplicaEnvelope envelope:
+                OnEnvelope(envelope);
                 break;
             case Collected:
                 OnCollected();
@@ -50,11 +50,11 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 _short.Add(heartbeat);
                 Continue(_short);
                 break;
-            case PeerLane.Answered answered:
-                answered.Lane.OnAnswered(answered);
-                Continue(answered.Lane);
+            case PeerChannel.Responded responded:
+                responded.Lane.OnResponded(responded);
+                Continue(responded.Lane);
                 break;
-            case PeerLane.Sent sent:
+            case PeerChannel.Sent sent:
                 sent.Lane.OnSent(sent);
                 Continue(sent.Lane);
                 break;
@@ -64,15 +64,15 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
             case TicketRevoked:
                 OnTicket(null);
                 break;
-            case IPeerMessage letter:
-                OnMessage(letter);
+            case IPeerMessage rpc:
+                OnMessage(rpc);
                 break;
-            case PeerLane.Opened opened:
+            case PeerChannel.Opened opened:
                 opened.Lane.OnOpened(opened);
                 opened.Lane.CloseUnlessOpenedWith(_ticket);
                 Continue(opened.Lane);
                 break;
-            case PeerLane.Lost lost:
+            case PeerChannel.Lost lost:
                 OnLost(lost);
                 break;
             case Retry retry:
@@ -95,24 +95,24 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
 
     private void OnMessage(IPeerMessage message)
     {
-        _short.Add(new PeerLetter(_serializer.Manifest(message), _serializer.ToBinary(message)));
+        _short.Add(new InboundPeerRpc(_serializer.Manifest(message), _serializer.ToBinary(message)));
         Continue(_short);
     }
 
-    /// <summary>Produce path 5/8 (b): queues the message for <see cref="PeerLane.Send"/>, which writes it to the other node's Kafka
+    /// <summary>Produce path 5/8 (b): queues the message for <see cref="PeerChannel.Send"/>, which writes it to the other node's Kafka
     /// listener. Next, on the follower: <c>PeerMessagesHandler.Handle</c>.</summary>
     /// <remarks>Records use a separate connection. A heartbeat that probes for them must follow them, or it would cause a needless
     /// resend.</remarks>
-    private void OnMail(ReplicaMail mail)
+    private void OnEnvelope(ReplicaEnvelope envelope)
     {
-        if (mail is { Message: AppendResponse { Outcome: AppendOutcome.Matched, IsQuiet: false }, CleanedTo: 0 })
+        if (envelope is { Message: AppendResponse { Outcome: AppendOutcome.Matched, IsQuiet: false }, CleanedTo: 0 })
         {
-            _acknowledgements.Add(mail);
+            _acknowledgements.Add(envelope);
         }
         else
         {
-            var followsRecords = mail.Message is AppendRequest { MayOvertake: false } && _records.HasMailOf(mail.TopicId, mail.Partition);
-            (mail.Records is not null || followsRecords ? _records : _short).Add(mail);
+            var followsRecords = envelope.Message is AppendRequest { MayOvertake: false } && _records.HasEnvelopeOf(envelope.TopicId, envelope.Partition);
+            (envelope.Records is not null || followsRecords ? _records : _short).Add(envelope);
         }
 
         if (!_isCollecting)
@@ -126,9 +126,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     private void OnCollected()
     {
         var lane = _records.SendsPromptly ? _records : _short;
-        foreach (var mail in _acknowledgements)
+        foreach (var envelope in _acknowledgements)
         {
-            lane.Add(mail);
+            lane.Add(envelope);
         }
 
         _acknowledgements.Clear();
@@ -154,7 +154,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Sends the queued messages, or first gets a ticket and connects.</summary>
-    private void Continue(PeerLane lane)
+    private void Continue(PeerChannel lane)
     {
         if (lane != _short && lane != _records)
         {
@@ -183,9 +183,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Pause(PeerLane lane, TimeSpan pause) => Timers.StartSingleTimer(lane, new Retry(lane), pause);
+    private void Pause(PeerChannel lane, TimeSpan pause) => Timers.StartSingleTimer(lane, new Retry(lane), pause);
 
-    private void OnLost(PeerLane.Lost lost)
+    private void OnLost(PeerChannel.Lost lost)
     {
         var lane = lost.Lane;
         if (lane.OnLost(lost) && _ticket is not null)
@@ -195,9 +195,9 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
                 Context.Parent.Tell(new TicketWanted(_node));    // the node may have restarted
             }
 
-            if (lane == _short && lane.Failures % FailuresTold == 0)
+            if (lane == _short && lane.Failures % FailuresPerReport == 0)
             {
-                Context.Parent.Tell(new NodeUnheard(_node, string.Join(", ", _ticket.Places), lost.Cause.Message));
+                Context.Parent.Tell(new PeerUnreachable(_node, string.Join(", ", _ticket.Places), lost.Cause.Message));
             }
         }
 
@@ -217,7 +217,7 @@ internal sealed class PeerLinkActor : UntypedActor, IWithTimers
     }
 
     /// <param name="Lane">The connection to reopen, if it has queued messages.</param>
-    private sealed record Retry(PeerLane Lane);
+    private sealed record Retry(PeerChannel Lane);
 
     /// <summary>Tick: check for overdue responses.</summary>
     private sealed record SilenceTick;

@@ -13,7 +13,7 @@ internal sealed record AskPeerTicket([property: JsonPropertyName("Node")] int No
 /// <param name="For">The node that may use it; another may have taken over its address. Null before release 1.2.0.</param>
 internal sealed record PeerTicket(
     [property: JsonPropertyName("Node")] int Node,
-    [property: JsonPropertyName("Places")] ImmutableArray<PeerPlace> Places,
+    [property: JsonPropertyName("Places")] ImmutableArray<PeerEndpoint> Places,
     [property: JsonPropertyName("Ticket")] byte[] Ticket,
     [property: JsonPropertyName("Events")] int Events = 0,
     [property: JsonPropertyName("KeepsReceipts")] bool KeepsReceipts = false,
@@ -26,11 +26,11 @@ internal sealed record TicketRevoked;
 internal sealed record TicketWanted(int Node);
 
 /// <summary>Event from a <see cref="PeerLinkActor"/> to its parent: connecting to the node keeps failing. Repeated.</summary>
-internal sealed record NodeUnheard(int Node, string Places, string Reason);
+internal sealed record PeerUnreachable(int Node, string Places, string Reason);
 
 /// <summary>Event: a node has sent messages on its link to this one.</summary>
-internal sealed record PeerDelivery(int From, ImmutableArray<PeerLetter> Letters);
+internal sealed record PeerDelivery(int From, ImmutableArray<InboundPeerRpc> Letters);
 
 /// <summary>A serialized peer message.</summary>
 /// <param name="Kind">The serializer's manifest.</param>
-internal sealed record PeerLetter(string Kind, byte[] Body);
+internal sealed record InboundPeerRpc(string Kind, byte[] Body);

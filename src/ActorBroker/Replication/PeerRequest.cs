@@ -10,17 +10,17 @@ internal sealed class PeerRequest : IDisposable
     private readonly WireWriter _frame = new();
 
     /// <param name="client">This node's client id.</param>
-    public PeerRequest(short version, string client, PeerMessagesRequest body, List<ReplicaMail> mails, long bytes)
+    public PeerRequest(short version, string client, PeerMessagesRequest body, List<ReplicaEnvelope> envelopes, long bytes)
     {
         RequestEncoder.Encode(_frame, version, 0, client, body);
-        (Mails, Bytes, IsAnswered) = (mails, bytes, !body.NeedsNoAnswer);
+        (Envelopes, Bytes, HasResponse) = (envelopes, bytes, !body.NeedsNoAnswer);
     }
 
     /// <summary>False if it gets no response; that of a later request acknowledges it.</summary>
-    public bool IsAnswered { get; }
+    public bool HasResponse { get; }
 
     /// <summary>Their records are released once they are sent.</summary>
-    public List<ReplicaMail> Mails { get; }
+    public List<ReplicaEnvelope> Envelopes { get; }
 
     /// <summary>The total size of its messages.</summary>
     public long Bytes { get; }
@@ -38,9 +38,9 @@ internal sealed class PeerRequest : IDisposable
     public void Dispose()
     {
         _frame.Dispose();
-        foreach (var mail in Mails)
+        foreach (var envelope in Envelopes)
         {
-            mail.Records?.Dispose();
+            envelope.Records?.Dispose();
         }
     }
 }

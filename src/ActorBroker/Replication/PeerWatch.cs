@@ -26,12 +26,12 @@ internal sealed class PeerWatch(Func<long> draw, int missingMax = PeerWatch.Miss
     public PeerSession Numbers => _numbers;
 
     /// <returns>Whether to send a heartbeat at once, because the peer may not know the current numbers.</returns>
-    public bool Hear(PeerSession numbers)
+    public bool OnHeartbeat(PeerSession numbers)
     {
         var before = Session;
         if (_isAgreed && numbers != _numbers)
         {
-            Lose();
+            EndSession();
         }
 
         (_missing, _isInDoubt) = (0, false);
@@ -41,19 +41,19 @@ internal sealed class PeerWatch(Func<long> draw, int missingMax = PeerWatch.Miss
     }
 
     /// <summary>The other node has closed a connection to this one.</summary>
-    public void Doubt() => _isInDoubt = true;
+    public void OnDisconnected() => _isInDoubt = true;
 
     /// <summary>Counts a missed heartbeat. Called once per <see cref="Interval"/>, so this node's own pauses do not count against the peer.</summary>
-    public void Look()
+    public void OnTick()
     {
         if (++_missing > (_isInDoubt ? MissingMaxInDoubt : missingMax))
         {
-            Lose();
+            EndSession();
         }
     }
 
     /// <summary>Ends the session, if there is one.</summary>
-    public void Lose()
+    public void EndSession()
     {
         if (_isAgreed)
         {

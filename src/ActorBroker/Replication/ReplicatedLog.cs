@@ -36,7 +36,7 @@ internal sealed class ReplicatedLog
     {
         (_log, _host, _clock) = (log, host, clock);
         _core = new RaftCore(self, options, stored, new LogState(log.FirstBatch.Value, log.Offsets.End.Value, epochs, mayLackTail), random);
-        NoteCommit(_core.Commit);
+        UpdateHighWatermark(_core.Commit);
     }
 
     public ReplicaId Self => _core.Self;
@@ -50,7 +50,7 @@ internal sealed class ReplicatedLog
     public ReplicaId? Leader => _core.Leader;
 
     /// <summary>Whether the message is an append request from the current leader.</summary>
-    public bool IsOfLeader(RaftMessage message) => message is AppendRequest && Leader == message.From && Epoch == message.Epoch;
+    public bool IsFromLeader(RaftMessage message) => message is AppendRequest && Leader == message.From && Epoch == message.Epoch;
 
     public Raft.Membership Membership => _core.Membership.Membership;
 
@@ -67,7 +67,7 @@ internal sealed class ReplicatedLog
 
     public IReadOnlyList<FollowerStatus> Followers => _core.Followers;
 
-    /// <summary>The group is quiesced: it sends nothing and needs no ticks until <see cref="IReplicatedLogHost.Woke"/>.</summary>
+    /// <summary>The group is quiesced: it sends nothing and needs no ticks until <see cref="IReplicatedLogHost.Unquiesced"/>.</summary>
     public bool IsQuiet => _core.IsQuiet;
 
     /// <summary>The hard state is being persisted, and the replica accepts no input.</summary>
@@ -86,7 +86,7 @@ internal sealed class ReplicatedLog
     public long MarkLeadership()
     {
         var mark = _core.MarkLeadership();    // has no effects, so it also works after a failed append has left some behind
-        CarryOut();
+        ExecuteEffects();
         return mark;
     }
 
@@ -159,7 +159,7 @@ internal sealed class ReplicatedLog
 
     /// <summary>Produce path 5/8 (a): proposes the staged batches to <see cref="RaftCore"/> and executes its effects: the local write, and
     /// an <see cref="AppendRequest"/> with the same bytes for each follower, which <see cref="Partitions.Replicas.Replica"/> sends. Next:
-    /// <see cref="PeerLinkActor.OnMail"/>. A single replica sends nothing, and continues at <c>Leadership.AdvanceCommit</c>.</summary>
+    /// <see cref="PeerLinkActor.OnEnvelope"/>. A single replica sends nothing, and continues at <c>Leadership.AdvanceCommit</c>.</summary>
     /// <remarks>Requires <see cref="TakesProposals"/>. The replica must get no other input between staging and this call.</remarks>
     public void ProposeStaged()
     {
@@ -171,7 +171,7 @@ internal sealed class ReplicatedLog
         _proposed = (_log.Offsets.End.Value, _log.StagedEnd.Value, batches);
         try
         {
-            CarryOut();
+            ExecuteEffects();
         }
         finally
         {
@@ -224,7 +224,7 @@ internal sealed class ReplicatedLog
     {
         Check.That(_isPersisting);
         _isPersisting = false;
-        CarryOut();
+        ExecuteEffects();
         if (!_isPersisting)
         {
             _received = default;
@@ -249,7 +249,7 @@ internal sealed class ReplicatedLog
             _core.Durable(Math.Min(ticket.End.Value, _core.LogEnd));
         }
 
-        CarryOut();
+        ExecuteEffects();
     }
 
     /// <summary>Flushes synchronously.</summary>
@@ -257,7 +257,7 @@ internal sealed class ReplicatedLog
     {
         _log.Flush();
         _core.Durable(_core.LogEnd);
-        CarryOut();
+        ExecuteEffects();
     }
 
     /// <summary>The log has been reset, as <see cref="IReplicatedLogHost.StartOver"/> requested.</summary>
@@ -265,14 +265,14 @@ internal sealed class ReplicatedLog
     {
         _flushGeneration++;
         _core.StartedOver(_log.Offsets.Start.Value);
-        CarryOut();
+        ExecuteEffects();
     }
 
     /// <param name="startOffset">The requested log start.</param>
     public void StartOverFailed(long startOffset)
     {
         _core.StartOverFailed(startOffset);
-        CarryOut();
+        ExecuteEffects();
     }
 
     /// <summary>Deletes the records before an offset. It flushes first, because a power failure could otherwise leave the log start inside a lost batch, from where no leader could replicate.</summary>
@@ -292,7 +292,7 @@ internal sealed class ReplicatedLog
     public void StartMoved()
     {
         _core.LogStartMoved(_log.FirstBatch.Value);
-        CarryOut();
+        ExecuteEffects();
     }
 
     /// <summary>Whether these are whole, undamaged batches of one epoch for exactly the offsets [from, end).</summary>
@@ -319,11 +319,11 @@ internal sealed class ReplicatedLog
         Check.That(!_isPersisting && !_isActing);
         _core.StoresControlInHardState = _host.StoresControlInHardState;
         act(_core, argument);
-        CarryOut();
+        ExecuteEffects();
     }
 
     /// <summary>Executes the core's effects in order. Pauses at a hard state that must be durable first; <see cref="Persisted"/> resumes.</summary>
-    private void CarryOut()
+    private void ExecuteEffects()
     {
         if (_isPersisting || _isActing)
         {
@@ -335,7 +335,7 @@ internal sealed class ReplicatedLog
         {
             while (!_isPersisting && _core.Effects.TryTake(out var effect))
             {
-                CarryOut(effect);
+                ExecuteEffects(effect);
             }
         }
         while (!_isPersisting && CountWritten());
@@ -348,7 +348,7 @@ internal sealed class ReplicatedLog
 
         if (_wasQuiet && !_core.IsQuiet)
         {
-            _host.Woke();
+            _host.Unquiesced();
         }
 
         _wasQuiet = _core.IsQuiet;
@@ -370,15 +370,15 @@ internal sealed class ReplicatedLog
     }
 
     /// <summary>A membership change must survive a power failure under any flush policy. It is rare enough to flush synchronously.</summary>
-    private void FlushMembership(bool isOne)
+    private void FlushMembership(bool isMembershipChange)
     {
-        if (isOne && !CountsOnlyFlushed)
+        if (isMembershipChange && !CountsOnlyFlushed)
         {
             _log.Flush();
         }
     }
 
-    private void CarryOut(RaftEffect effect)
+    private void ExecuteEffects(RaftEffect effect)
     {
         switch (effect)
         {
@@ -420,7 +420,7 @@ internal sealed class ReplicatedLog
                 _host.StartOver(over.Leader, over.StartOffset, over.Epochs[^1].Epoch);
                 break;
             case CommitMoved moved:
-                NoteCommit(moved.Commit);
+                UpdateHighWatermark(moved.Commit);
                 _host.Committed(moved.Commit);
                 break;
             case CommitForgotten:
@@ -439,7 +439,7 @@ internal sealed class ReplicatedLog
     }
 
     /// <summary>The commit offset can be below the log start, if records were deleted up to the middle of a batch.</summary>
-    private void NoteCommit(long commit) => _log.Offsets.Committed(Offset.Max(new Offset(commit), _log.Offsets.HighWatermark));
+    private void UpdateHighWatermark(long commit) => _log.Offsets.Committed(Offset.Max(new Offset(commit), _log.Offsets.HighWatermark));
 
     private void Append(Memory<byte> batch, long offset, int epoch)
     {

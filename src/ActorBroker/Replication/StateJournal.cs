@@ -42,7 +42,7 @@ public sealed class StateJournal : AsyncWriteJournal
     {
         var writes = messages.ToArray();
         var events = writes.SelectMany(write => (IEnumerable<IPersistentRepresentation>)write.Payload).Select(EventOf).ToArray();
-        var write = new WriteEvents(events, NewAnswer<bool>());
+        var write = new WriteEvents(events, NewResponse<bool>());
         _self.Tell(write);
         try
         {
@@ -97,7 +97,7 @@ public sealed class StateJournal : AsyncWriteJournal
                     WriteCollected();
                 }
 
-                Answer(find.Found, states => states.Find(find.Id));
+                Respond(find.Found, states => states.Find(find.Id));
                 return true;
             default:
                 return false;
@@ -130,8 +130,8 @@ public sealed class StateJournal : AsyncWriteJournal
             return;
         }
 
-        var done = NewAnswer<bool>();
-        Answer(done, states =>
+        var done = NewResponse<bool>();
+        Respond(done, states =>
         {
             states.Write([.. _collected.SelectMany(write => write.Events)]);
             return true;
@@ -166,15 +166,15 @@ public sealed class StateJournal : AsyncWriteJournal
     }
 
     /// <summary>A disk error fails only this call; the next call tries again.</summary>
-    private void Answer<T>(TaskCompletionSource<T> answer, Func<HardStates, T> ask)
+    private void Respond<T>(TaskCompletionSource<T> response, Func<HardStates, T> operation)
     {
         try
         {
-            answer.SetResult(ask(_states ??= Open()));
+            response.SetResult(operation(_states ??= Open()));
         }
         catch (LogIOException cause)
         {
-            answer.SetException(cause);
+            response.SetException(cause);
         }
     }
 
@@ -192,7 +192,7 @@ public sealed class StateJournal : AsyncWriteJournal
 
     private Task<IReadOnlyList<StateEvent>> FindAsync(string persistenceId)
     {
-        var find = new FindEvents(persistenceId, NewAnswer<IReadOnlyList<StateEvent>>());
+        var find = new FindEvents(persistenceId, NewResponse<IReadOnlyList<StateEvent>>());
         _self.Tell(find);
         return find.Found.Task;
     }
@@ -225,7 +225,7 @@ public sealed class StateJournal : AsyncWriteJournal
         }
     }
 
-    private static TaskCompletionSource<T> NewAnswer<T>() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource<T> NewResponse<T>() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private sealed record WriteEvents(StateEvent[] Events, TaskCompletionSource<bool> Done);
 

@@ -11,7 +11,7 @@ namespace ActorBroker.Restore;
 /// <summary>Event: the node is about to write to its object store.</summary>
 internal sealed record BucketUsed : IDeadLetterSuppression;
 
-/// <summary>Runs one round of <see cref="BucketUpkeep"/> at a time, sends its requests, and reports its failures.</summary>
+/// <summary>Runs one round of <see cref="BucketMaintenance"/> at a time, sends its requests, and reports its failures.</summary>
 /// <remarks>Started only on a node that uses its object store.</remarks>
 internal sealed class BucketActor : ReceiveActor, IWithTimers, IDisposable
 {
@@ -25,14 +25,14 @@ internal sealed class BucketActor : ReceiveActor, IWithTimers, IDisposable
     private readonly Dictionary<RequestId, TaskCompletionSource<IReply?>> _requests = [];
     private readonly CancellationTokenSource _stopped = new();
     private readonly BucketContext _node;
-    private readonly BucketUpkeep _upkeep;
+    private readonly BucketMaintenance _maintenance;
     private long _nextRequest;
     private long _succeededAt;
 
     public BucketActor(BucketContext node)
     {
         _node = node with { Actor = Self };
-        _upkeep = new BucketUpkeep(_node, _log, _stopped.Token);
+        _maintenance = new BucketMaintenance(_node, _log, _stopped.Token);
         _succeededAt = node.Clock.GetTimestamp();
         Receive<RoundTick>(tick => { _ = RunRoundAsync(); });
         Receive<RoundEnded>(OnRoundEnded);
@@ -59,7 +59,7 @@ internal sealed class BucketActor : ReceiveActor, IWithTimers, IDisposable
     {
         try
         {
-            await _upkeep.RunAsync();
+            await _maintenance.RunAsync();
             _node.Actor.Tell(new RoundEnded(null), ActorRefs.NoSender);
         }
         catch (Exception failure)

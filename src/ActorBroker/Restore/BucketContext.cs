@@ -19,7 +19,7 @@ internal sealed record BucketContext(
     IClusterMetadata Metadata,
     PartitionDirectory Partitions,
     IActorRef Groups,
-    CommittedPositions Offsets,
+    CommittedOffsetCache Offsets,
     TopicSettings Defaults,
     string? AuditTopic,
     TimeProvider Clock)
@@ -36,7 +36,7 @@ internal sealed record BucketContext(
     public bool LeadsMetadata => Metadata.Leader == Node;
 
     /// <summary>Any topic that the cluster has not created by itself.</summary>
-    public string? UserTopic => Image.Topics.Keys.FirstOrDefault(name => !OwnNames.HasPrefix(name) && name != AuditTopic);
+    public string? UserTopic => Image.Topics.Keys.FirstOrDefault(name => !InternalNames.HasPrefix(name) && name != AuditTopic);
 
     /// <summary>Unlike Akka's Ask, this uses no thread pool or real timer, so it runs in the simulation.</summary>
     /// <exception cref="StepFailedException">The request was refused, or timed out.</exception>

@@ -62,7 +62,7 @@ internal sealed class OffsetSnapshots(BucketContext node, CancellationToken ct)
 
     private static SnapshotOffset[] OffsetsOf(GroupTable table) =>
     [
-        .. table.Shown.Select(each =>
+        .. table.PublishedOffsets.Select(each =>
             new SnapshotOffset(each.Group, each.Offset.TopicId, each.Partition.Partition, each.Offset.Offset.Value, each.Offset.Metadata)),
         .. table.Shares.Groups.SelectMany(
             group => group.Offsets.Where(each => each.Value.State.Start >= 0),

@@ -32,7 +32,7 @@ internal sealed class RestorePlanner(BucketContext node, ClusterObjects source, 
             offsets.AddRange(await store.NewestAsync($"{source.Offsets}/{partition}", json.SnapshotOffsetArray, ct) ?? []);
         }
 
-        var hasSchemas = metadata.Topics.Any(topic => topic.Name == OwnNames.Schemas);
+        var hasSchemas = metadata.Topics.Any(topic => topic.Name == InternalNames.Schemas);
         return (metadata, offsets, (hasSchemas ? await store.NewestAsync(source.Schemas, json.SnapshotRecordArray, ct) : null) ?? []);
     }
 
@@ -52,7 +52,7 @@ internal sealed class RestorePlanner(BucketContext node, ClusterObjects source, 
 
         // An offset beyond the restored end would skip the records that are produced next.
         offsets.RemoveAll(offset => !partitions.ContainsKey((offset.TopicId, offset.Partition))
-            || offset.Group.StartsWith(OwnNames.ConnectPrefix, StringComparison.Ordinal));
+            || offset.Group.StartsWith(InternalNames.ConnectPrefix, StringComparison.Ordinal));
         long EndOf(SnapshotOffset offset) => partitions[(offset.TopicId, offset.Partition)].End ?? long.MaxValue;
         Warn("groups whose offsets were lowered to the restored end",
             offsets.Where(each => each.Offset > EndOf(each)).Select(each => each.Group));
@@ -90,9 +90,9 @@ internal sealed class RestorePlanner(BucketContext node, ClusterObjects source, 
 
     private SnapshotTopic[] TopicsOf(ClusterSnapshot snapshot)
     {
-        var topics = snapshot.Topics.Where(topic => topic.Name != OwnNames.Schemas)
+        var topics = snapshot.Topics.Where(topic => topic.Name != InternalNames.Schemas)
             .OrderBy(topic => topic.Name, StringComparer.Ordinal).ToList();
-        if (topics.RemoveAll(topic => topic.Name.StartsWith(OwnNames.ConnectPrefix, StringComparison.Ordinal)) > 0)
+        if (topics.RemoveAll(topic => topic.Name.StartsWith(InternalNames.ConnectPrefix, StringComparison.Ordinal)) > 0)
         {
             _warnings.Add("connectors and links are not restored: create them again");
         }

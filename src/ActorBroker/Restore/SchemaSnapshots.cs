@@ -15,11 +15,11 @@ internal sealed class SchemaSnapshots(BucketContext node, CancellationToken ct)
     private readonly SnapshotWriter _writer = new(node.Store, ct);
     private (Guid Topic, long End) _saved;
 
-    private PartitionRoute? Leader => node.Partitions.FindLeader(new TopicPartition(OwnNames.Schemas, 0));
+    private PartitionRoute? Leader => node.Partitions.FindLeader(new TopicPartition(InternalNames.Schemas, 0));
 
     public async Task SaveAsync()
     {
-        if (Leader is { } leader && _saved != (leader.TopicId, leader.Figures?.HighWatermark))
+        if (Leader is { } leader && _saved != (leader.TopicId, leader.Metrics?.HighWatermark))
         {
             var (records, end) = await ReadAsync(leader);
             await WriteAsync(leader, [.. records]);
@@ -36,12 +36,12 @@ internal sealed class SchemaSnapshots(BucketContext node, CancellationToken ct)
             return true;
         }
 
-        if (node.LeadsMetadata && node.Image.Topic(OwnNames.Schemas) is null)
+        if (node.LeadsMetadata && node.Image.Topic(InternalNames.Schemas) is null)
         {
             var configs = ImmutableDictionary<string, string>.Empty.Add("cleanup.policy", "compact").Add(TieringSettings.Enable, "false");
             await node.AskAsync<TopicReady>(
                 node.Metadata.Controller,
-                id => new CreateTopic(id, OwnNames.Schemas, 1, -1, [], configs, ValidateOnly: false, IsInternal: false));
+                id => new CreateTopic(id, InternalNames.Schemas, 1, -1, [], configs, ValidateOnly: false, IsInternal: false));
         }
 
         if (Leader is not { } leader)
@@ -53,7 +53,7 @@ internal sealed class SchemaSnapshots(BucketContext node, CancellationToken ct)
         var (existing, _) = await ReadAsync(leader);
         if (!existing.TrueForAll(record => keys.Contains(KeyOf(record))))
         {
-            throw new StepFailedException($"this cluster has schemas of its own, whose IDs would clash: delete topic {OwnNames.Schemas}");
+            throw new StepFailedException($"this cluster has schemas of its own, whose IDs would clash: delete topic {InternalNames.Schemas}");
         }
 
         foreach (var batch in records.Skip(existing.Count).Chunk(RecordsPerBatch))
@@ -110,7 +110,7 @@ internal sealed class SchemaSnapshots(BucketContext node, CancellationToken ct)
             using var batches = fetched.Batches;
             if (batches is { } read && Decode(read.Bytes.Span, records) is not BatchError.None and var error)
             {
-                throw new StepFailedException($"{OwnNames.Schemas} has a damaged batch after offset {next} ({error})");
+                throw new StepFailedException($"{InternalNames.Schemas} has a damaged batch after offset {next} ({error})");
             }
 
             if (fetched.Next >= fetched.HighWatermark)
@@ -119,7 +119,7 @@ internal sealed class SchemaSnapshots(BucketContext node, CancellationToken ct)
             }
 
             next = fetched.Next > next ? fetched.Next
-                : throw new StepFailedException($"{OwnNames.Schemas} cannot be read at offset {next}");
+                : throw new StepFailedException($"{InternalNames.Schemas} cannot be read at offset {next}");
         }
     }
 }

@@ -9,7 +9,7 @@ namespace ActorBroker.Security;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GuardedMiscSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    private const string Identify = "ID", ActorIdentity = "AID", ActorRef = "AR", Heartbeat = "RWHB", HeartbeatAnswer = "RWHR";
+    private const string Identify = "ID", ActorIdentity = "AID", ActorRef = "AR", Heartbeat = "RWHB", HeartbeatResponse = "RWHR";
     private readonly MiscMessageSerializer _akka = new(system);
 
     public override int Identifier => 16;
@@ -20,7 +20,7 @@ public sealed class GuardedMiscSerializer(ExtendedActorSystem system) : Serializ
 
     public override object FromBinary(byte[] bytes, string manifest) => _akka.FromBinary(bytes, Allowed(manifest));
 
-    private static string Allowed(string manifest) => manifest is Identify or ActorIdentity or ActorRef or Heartbeat or HeartbeatAnswer
+    private static string Allowed(string manifest) => manifest is Identify or ActorIdentity or ActorRef or Heartbeat or HeartbeatResponse
         ? manifest
         : throw new SerializationException($"a message [{manifest}] of Akka.Remote was refused: nodes do not take it");
 }

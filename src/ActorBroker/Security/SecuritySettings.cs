@@ -29,7 +29,7 @@ public sealed record SecuritySettings(TlsSettings? Tls, CertificateUser Certific
         var superUsers = ReadSuperUsers(at.OptionalText("super-users") ?? "").Concat(administrators.Keys)
             .Select(user => AccessRule.UserPrefix + user).ToImmutableHashSet();
         var isAuto = at.OptionalText("audit-topic") == "auto";
-        var auditTopic = isAuto ? OwnNames.Audit : at.OptionalText("audit-topic");
+        var auditTopic = isAuto ? InternalNames.Audit : at.OptionalText("audit-topic");
         var access = new AccessSettings(at.Flag("authorization"), superUsers) { AuditTopic = at.Flag("audit") ? auditTopic : null };
         if (!access.IsOn && at.OptionalText("super-users") is not null)
         {

@@ -6,11 +6,11 @@ using ActorBroker.Security.Tls;
 namespace ActorBroker.Sessions;
 
 /// <summary>A node's client authentication and authorization.</summary>
-/// <param name="Desk">Null if SASL is unavailable.</param>
-internal sealed record ClientSecurity(AccessSettings Access, CertificateUser CertificateUser, LoginDesk? Desk)
+/// <param name="Sasl">Null if SASL is unavailable.</param>
+internal sealed record ClientSecurity(AccessSettings Access, CertificateUser CertificateUser, SaslMechanisms? Sasl)
 {
     /// <summary>No authentication and no authorization.</summary>
-    public static readonly ClientSecurity Open = new(AccessSettings.Off, CertificateUser.Cn, null);
+    public static readonly ClientSecurity Unsecured = new(AccessSettings.Off, CertificateUser.Cn, null);
 
     /// <inheritdoc cref="Security.SecuritySettings.CertificateRules"/>
     public NameRules CertificateRules { get; init; } = NameRules.Default;

@@ -19,7 +19,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     private readonly ReplyQueue _requests = new();
     private readonly SessionClock _clock;
     private readonly ReceiveBuffer _received;
-    private readonly AnswerSender _sender;
+    private readonly ResponseSender _sender;
     private readonly ConnectionReader _reader;
     private readonly RequestMemory _memory;
     private readonly RequestDispatcher _dispatcher;
@@ -36,8 +36,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         Replies = new LimitShare(node.Limits.Replies);
         Standing = new StandingFetches(Self, node.Limits.StandingFetches);
         _clock = clock;
-        Login = new SessionLogin(node, connection);
-        _log = new ClientLog(Context.GetLogger(), connection, node, Login);
+        Authentication = new SessionAuthentication(node, connection);
+        _log = new ClientLog(Context.GetLogger(), connection, node, Authentication);
         Quotas = new SessionQuotas(
             node, connection.Address, pause => Timers.StartSingleTimer(nameof(PauseOver), new PauseOver(), pause), _log);
         _isStarting = node.IsStarting;
@@ -47,7 +47,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         _reader = new ConnectionReader(connection, () => self.Tell(Readable.Instance, self));
         _dispatcher = new RequestDispatcher(this, table, _requests, _memory, _log);
         _deadlines = new RequestDeadlines(_requests, delay => Timers.StartSingleTimer(nameof(DeadlineTick), new DeadlineTick(), delay));
-        _sender = new AnswerSender(connection, _requests, () => self.Tell(Sent.Instance, self), bytes => _memory.Limit.Give(bytes));
+        _sender = new ResponseSender(connection, _requests, () => self.Tell(Sent.Instance, self), bytes => _memory.Limit.Give(bytes));
     }
 
     public NodeServices Node { get; }
@@ -60,10 +60,10 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     /// <summary>The same without the port.</summary>
     public string ClientAddress => _connection.Address;
 
-    public SessionLogin Login { get; }
+    public SessionAuthentication Authentication { get; }
 
     /// <summary>Set only on connections that another node has opened.</summary>
-    public PeerGate? Gate { get; set; }
+    public PeerAuthenticator? Gate { get; set; }
 
     /// <inheritdoc cref="PendingRequest.ClientSoftware"/>
     public string ClientSoftware { get; set; } = "";
@@ -90,15 +90,15 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>The client is throttled, and no partial request is buffered.</summary>
-    private bool IsResting => Quotas.IsPaused && !_received.HasBytes;
+    private bool IsThrottledAndEmpty => Quotas.IsPaused && !_received.HasBytes;
 
     /// <summary>The memory charged for requests in progress and for those whose responses are being sent.</summary>
     private long CountedBytes => _requests.CountedBytes + _sender.CountedBytes;
 
-    private int RequestBytesMax => Login.IsWanted ? SessionLogin.RequestBytesMax : Node.Settings.RequestBytesMax;
+    private int RequestBytesMax => Authentication.IsRequired ? SessionAuthentication.RequestBytesMax : Node.Settings.RequestBytesMax;
 
     /// <summary>The API key of the next frame, or null if it has not arrived.</summary>
-    private ApiKey? ClaimedKey => Login.ExpectsToken ? ApiKey.SaslAuthenticate : _received.ClaimedKey;
+    private ApiKey? ClaimedKey => Authentication.ExpectsToken ? ApiKey.SaslAuthenticate : _received.ClaimedKey;
 
     /// <summary>A client request arrived before the node started. It waits briefly for the start.</summary>
     private bool IsHeld => _isStarting && ClaimedKey is { } key and not ApiKey.ApiVersions && !RequestTable.IsForPeers(key);
@@ -109,7 +109,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         || Quotas.IsHeldBack
         || _requests.Length >= Node.Settings.InFlightRequestsMax
         || _requests.RequestBytes >= Node.Settings.InFlightBytesMax
-        || _sender.Bytes + _requests.AnswerBytes >= Node.Settings.ReplyBytesMax
+        || _sender.Bytes + _requests.ResponseBytes >= Node.Settings.ReplyBytesMax
         || (_requests.Length + _sender.Count > 0 && _memory.Limit.IsFull)
         || (Replies.Held > 0 && Replies.Limit.IsFull);
 
@@ -126,20 +126,20 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         _received.Use(Math.Max(Node.Settings.RequestBytesMax, PeerHandshake.FrameBytesMax), _memory.Limit, _memory.Turn);
     }
 
-    public void LoggedIn() => _received.Use(RequestBytesMax, _memory.Limit, _memory.Turn);
+    public void OnAuthenticated() => _received.Use(RequestBytesMax, _memory.Limit, _memory.Turn);
 
     /// <summary>Logs the reason and closes the connection.</summary>
     public void Close(string why)
     {
         if (!_isClosed)
         {
-            _log.TellClosed(why);
+            _log.LogClosed(why);
             Stop();
         }
     }
 
-    /// <inheritdoc cref="ClientLog.TellRefusal"/>
-    public void TellRefusal(RequestHeader header, string why) => _log.TellRefusal(header, why);
+    /// <inheritdoc cref="ClientLog.LogRejection"/>
+    public void LogRejection(RequestHeader header, string why) => _log.LogRejection(header, why);
 
     protected override void OnReceive(object message)
     {
@@ -158,8 +158,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
             case DeadlineTick:
                 OnDeadlineTick();
                 break;
-            case RoomFree:
-                OnRoomFree();
+            case MemoryAvailable:
+                OnMemoryAvailable();
                 break;
             case PauseOver:
                 OnPauseOver();
@@ -207,7 +207,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         Replies.Close();
         if (Gate?.Peer is { } peer)
         {
-            Node.Peers!.Replicas.OnHungUp(peer);
+            Node.Peers!.Replicas.OnDisconnected(peer);
         }
     }
 
@@ -230,7 +230,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     private void OnReadable()
     {
         _reader.EndWait();
-        if (IsResting)
+        if (IsThrottledAndEmpty)
         {
             _received.Release();    // until OnPauseOver
             return;
@@ -238,7 +238,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
 
         if (!_received.MakeRoom())
         {
-            WaitForRoom();
+            WaitForMemory();
             return;
         }
 
@@ -263,9 +263,9 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Queues for memory. A turn blocks all other waiters until its request is complete, so unauthorized clients get none.</summary>
-    private void WaitForRoom()
+    private void WaitForMemory()
     {
-        if (Gate?.Peer is null && Login.IsStranger())
+        if (Gate?.Peer is null && Authentication.IsUnprivileged())
         {
             Close($"it is unauthenticated or has no permissions, and there is no room for its request of "
                 + $"{_received.ClaimedLength} bytes now (broker.kafka.in-flight-bytes-total-max)");
@@ -296,7 +296,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
             }
             else
             {
-                var origin = Login.IsWanted ? "before authentication" : "broker.kafka.request-bytes-max";
+                var origin = Authentication.IsRequired ? "before authentication" : "broker.kafka.request-bytes-max";
                 Close(OtherProtocol.Explain(_received.ClaimedLength)
                     ?? $"a request of {_received.ClaimedLength} bytes; the limit is {RequestBytesMax} ({origin})");
             }
@@ -313,13 +313,13 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Produce path 8/8 (b): passes the reply to its request's handler, which completes the response when every partition has
-    /// replied. Last: <see cref="AnswerSender.SendDone"/> writes the completed responses to the socket in request order.</summary>
+    /// replied. Last: <see cref="ResponseSender.SendDone"/> writes the completed responses to the socket in request order.</summary>
     private void OnReply(IReply reply)
     {
         if (_requests.Find(Standing.CallOf(reply.Id)) is not { Target: { } target } request)
         {
             Standing.OnReply(reply);
-            ReplyReturns.GiveBack(reply, Replies);
+            ReplyReturns.Release(reply, Replies);
             Continue();    // the released memory may unblock the session
             return;
         }
@@ -343,7 +343,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         Continue();
     }
 
-    private void OnRoomFree()
+    private void OnMemoryAvailable()
     {
         _clock.Received(Now());    // time spent queued does not count against the client
         ReceiveMore();
@@ -366,11 +366,11 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
             taken: _sender.Count > 0 ? _connection.BytesTaken : null,
             isUnfinished: _reader.IsWaiting && _received.HasBytes,
             holdsBuffer: _reader.IsWaiting && (_received.HoldsMemory || Standing.IsIdle),
-            owesLogin: Login.IsWanted && Gate?.Peer is null);
+            needsAuthentication: Authentication.IsRequired && Gate?.Peer is null);
         switch (verdict)
         {
             case SessionVerdict.Idle:
-                _log.TellIdle();
+                _log.LogIdle();
                 Stop();
                 break;
             case var late when _clock.Explain(late) is { } why:
@@ -433,12 +433,12 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         {
             if (_connection.Refusal is { } refusal)
             {
-                _log.TellClosed(refusal);
-                Login.OnTlsRefused(refusal);
+                _log.LogClosed(refusal);
+                Authentication.OnTlsRefused(refusal);
             }
             else if (_connection.Loss is { } loss)
             {
-                _log.TellEnded($"lost: {loss}");
+                _log.LogEnded($"lost: {loss}");
             }
 
             Stop();

@@ -25,10 +25,10 @@ internal static class CopyAdmission
     {
         var (image, copy) = (request.Node.Metadata.Current, data.Copy!);
         epoch = image.Partition(partition)?.Epoch ?? LeaderEpoch.None;
-        if (FindLack(request, partition.Topic) is { } lack)
+        if (FindMissingPermission(request, partition.Topic) is { } missing)
         {
-            RequestAccess.Tell(request, lack);
-            return (lack.Error, lack.Refusal);
+            RequestAccess.LogDenial(request, missing);
+            return (missing.Error, missing.Refusal);
         }
 
         if (!image.Supports(LinkSettings.Since))
@@ -55,7 +55,7 @@ internal static class CopyAdmission
     /// <summary>Whether a connector has copied the batch from another cluster, so that its delay headers are only data.</summary>
     public static bool IsMirrored(string? transactionalId, BatchView batch)
     {
-        if (transactionalId?.StartsWith(OwnNames.ConnectPrefix, StringComparison.Ordinal) != true)
+        if (transactionalId?.StartsWith(InternalNames.ConnectPrefix, StringComparison.Ordinal) != true)
         {
             return false;
         }
@@ -76,12 +76,12 @@ internal static class CopyAdmission
     }
 
     /// <summary>A copy bypasses the topic's settings, and the pending records of a retry topic may go to its dead-letter topic.</summary>
-    private static Need? FindLack(PendingRequest request, string topic)
+    private static RequiredPermission? FindMissingPermission(PendingRequest request, string topic)
     {
-        var configure = new Need(AccessOperation.AlterConfigs, ResourceKind.Topic, topic);
+        var configure = new RequiredPermission(AccessOperation.AlterConfigs, ResourceKind.Topic, topic);
         var deadLetters = RetryTopics.GroupOf(topic) is { } group ? RetryTopics.DeadLettersOf(group) : topic;
-        var write = new Need(AccessOperation.Write, ResourceKind.Topic, deadLetters);
-        return !configure.IsMet(request.Login.Rights) ? configure : !write.IsMet(request.Login.Rights) ? write : null;
+        var write = new RequiredPermission(AccessOperation.Write, ResourceKind.Topic, deadLetters);
+        return !configure.IsMet(request.Authentication.Permissions) ? configure : !write.IsMet(request.Authentication.Permissions) ? write : null;
     }
 
     private static string? FindProblem(ProduceRequest.CopyRange copy, ReadOnlySpan<byte> records)

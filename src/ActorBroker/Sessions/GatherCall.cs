@@ -20,13 +20,13 @@ internal abstract class GatherCall(PendingRequest request) : IReplyTarget
     {
         if (!_waiting.Remove(reply.Id.Part))
         {
-            ReplyReturns.GiveBack(reply);
+            ReplyReturns.Release(reply);
             return;
         }
 
         if (reply is ControllerRefused refused && refused.Error.IsMistake())
         {
-            Request.TellRefusal(refused.Message);
+            Request.LogRejection(refused.Message);
         }
 
         Take(reply.Id.Part, reply);
@@ -71,7 +71,7 @@ internal abstract class GatherCall(PendingRequest request) : IReplyTarget
     }
 
     /// <summary>Call it after sending all parts. Responds at once if there are none.</summary>
-    protected void AnswerWhenAllReplied(TimeSpan timeout)
+    protected void RespondWhenAllReplied(TimeSpan timeout)
     {
         if (_waiting.Count == 0)
         {
@@ -83,7 +83,7 @@ internal abstract class GatherCall(PendingRequest request) : IReplyTarget
         }
     }
 
-    protected void AnswerWhenAllReplied() => AnswerWhenAllReplied((_timeout + AdminTimeouts.Grace) ?? Request.Node.Settings.RequestTimeout);
+    protected void RespondWhenAllReplied() => RespondWhenAllReplied((_timeout + AdminTimeouts.Grace) ?? Request.Node.Settings.RequestTimeout);
 
     protected virtual void Finish() => Request.Reply(Response);
 }

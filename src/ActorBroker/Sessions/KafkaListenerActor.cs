@@ -89,7 +89,7 @@ internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
         {
             if (_node.Limits.Refused.TryPass(out var held, connection.Address))
             {
-                _log.Warning("Kafka client {0} refused: {1}{2}", connection.Client, why, LogGate.More(held));
+                _log.Warning("Kafka client {0} refused: {1}{2}", connection.Client, why, LogRateLimiter.More(held));
             }
 
             connection.Dispose();
@@ -155,7 +155,7 @@ internal sealed class KafkaListenerActor : ReceiveActor, IWithTimers
         // Usually the open-file limit. Existing connections continue, and accepting resumes after a pause.
         if (_node.Limits.NotAccepted.TryPass(out var held))
         {
-            _log.Warning("A Kafka client could not be accepted: {0}{1}", failed.Cause.Message, LogGate.More(held));
+            _log.Warning("A Kafka client could not be accepted: {0}{1}", failed.Cause.Message, LogRateLimiter.More(held));
         }
 
         Timers.StartSingleTimer((nameof(AcceptAgain), failed.Listener), new AcceptAgain(failed.Listener), PauseAfterFailure);

@@ -91,8 +91,8 @@ public sealed record ListenerSettings(string Name, string Host, int Port, string
         string[] mechanisms = usesSasl
             ? at.Text("mechanisms").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             : [];
-        return (usesSasl && mechanisms.Length == 0) || mechanisms.Except(LoginDesk.Mechanisms).Any()
-            ? throw at.Wrong("mechanisms", $"is empty, or names an unknown mechanism. Use one or more of: {string.Join(", ", LoginDesk.Mechanisms)}.")
+        return (usesSasl && mechanisms.Length == 0) || mechanisms.Except(SaslMechanisms.Mechanisms).Any()
+            ? throw at.Wrong("mechanisms", $"is empty, or names an unknown mechanism. Use one or more of: {string.Join(", ", SaslMechanisms.Mechanisms)}.")
             : this with { Protocol = protocol, Certificates = certificates, Mechanisms = mechanisms };
     }
 }

@@ -33,11 +33,11 @@ internal static class MessageShape
     }
 
     /// <summary>Appends the list items of another response of the same type.</summary>
-    public static void Add(IResponse answer, IResponse other)
+    public static void Add(IResponse response, IResponse other)
     {
-        foreach (var property in answer.GetType().GetProperties().Where(property => ItemOf(property) is not null))
+        foreach (var property in response.GetType().GetProperties().Where(property => ItemOf(property) is not null))
         {
-            if (property.GetValue(answer) is IList list)
+            if (property.GetValue(response) is IList list)
             {
                 foreach (var item in (IEnumerable?)property.GetValue(other) ?? Array.Empty<object>())
                 {
@@ -60,50 +60,50 @@ internal static class MessageShape
 
     private static Type ResponseTo(Type request) => request.Assembly.GetType(request.FullName!.Replace("Request", "Response", StringComparison.Ordinal))!;
 
-    private static void Fill(object answer, object asked, ErrorCode error, string message)
+    private static void Fill(object response, object asked, ErrorCode error, string message)
     {
-        var isItem = answer is not IResponse;
+        var isItem = response is not IResponse;
         HashSet<Type> identified = [];
-        foreach (var property in answer.GetType().GetProperties().Where(property => property.CanWrite))
+        foreach (var property in response.GetType().GetProperties().Where(property => property.CanWrite))
         {
             var type = property.PropertyType;
             if (IsError(property))
             {
-                property.SetValue(answer, (short)error);
+                property.SetValue(response, (short)error);
             }
             else if (property.Name == Text)
             {
-                property.SetValue(answer, message);
+                property.SetValue(response, message);
             }
             else if (ItemOf(property) is { } item)
             {
                 if (HasError(item))
                 {
-                    Repeat((IList)property.GetValue(answer)!, item, ListLike(property, asked), error, message);
+                    Repeat((IList)property.GetValue(response)!, item, ListLike(property, asked), error, message);
                 }
             }
             else if (type == typeof(long))
             {
-                property.SetValue(answer, -1L);     // no offset, no time, no producer
+                property.SetValue(response, -1L);     // no offset, no time, no producer
             }
             else if (type == typeof(ReadOnlyMemory<byte>?))
             {
-                property.SetValue(answer, (ReadOnlyMemory<byte>?)ReadOnlyMemory<byte>.Empty);   // some clients take null for a broken answer
+                property.SetValue(response, (ReadOnlyMemory<byte>?)ReadOnlyMemory<byte>.Empty);   // some clients take null for a broken answer
             }
             else if (ValueLike(property, asked, isIdentity: isItem && identified.Add(type)) is { } value)
             {
-                property.SetValue(answer, value is string { Length: > NameMax } name ? name[..NameMax] : value);
+                property.SetValue(response, value is string { Length: > NameMax } name ? name[..NameMax] : value);
             }
         }
     }
 
-    private static void Repeat(IList answers, Type type, IEnumerable<object> asked, ErrorCode error, string message)
+    private static void Repeat(IList responses, Type type, IEnumerable<object> asked, ErrorCode error, string message)
     {
         foreach (var item in asked)
         {
-            var answer = Activator.CreateInstance(type)!;
-            Fill(answer, item, error, message);
-            answers.Add(answer);
+            var response = Activator.CreateInstance(type)!;
+            Fill(response, item, error, message);
+            responses.Add(response);
         }
     }
 

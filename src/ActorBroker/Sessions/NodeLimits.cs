@@ -46,12 +46,12 @@ internal sealed class NodeLimits(KafkaSettings settings, TimeProvider clock)
     public void CountPause(TimeSpan time) => Interlocked.Add(ref _paused, time.Ticks);
 
     /// <summary>Rate-limits the log lines about refused connections.</summary>
-    public LogGate Refused { get; } = new(clock, LogPeriod, linesMax: 5, sourceLinesMax: 1);
+    public LogRateLimiter Refused { get; } = new(clock, LogPeriod, linesMax: 5, sourceLinesMax: 1);
 
-    public LogGate Closed { get; } = new(clock, LogPeriod, linesMax: 20, sourceLinesMax: 5);
+    public LogRateLimiter Closed { get; } = new(clock, LogPeriod, linesMax: 20, sourceLinesMax: 5);
 
     /// <summary>Rate-limits the log lines about rejected requests whose connection stays open.</summary>
-    public LogGate RefusedRequests { get; } = new(clock, RefusalPeriod, linesMax: 200, sourceLinesMax: 100, clientLinesMax: 5);
+    public LogRateLimiter RefusedRequests { get; } = new(clock, RefusalPeriod, linesMax: 200, sourceLinesMax: 100, clientLinesMax: 5);
 
-    public LogGate NotAccepted { get; } = new(clock, LogPeriod);
+    public LogRateLimiter NotAccepted { get; } = new(clock, LogPeriod);
 }

@@ -36,7 +36,7 @@ internal sealed record NodeServices(
     /// <summary>Owns the node's share sessions.</summary>
     public IActorRef Shares { get; init; } = ActorRefs.Nobody;
 
-    public ClientSecurity Security { get; init; } = ClientSecurity.Open;
+    public ClientSecurity Security { get; init; } = ClientSecurity.Unsecured;
 
     /// <summary>The listener that the client connected to. Null means that SASL is not required.</summary>
     public ListenerSettings? Listener { get; init; }
@@ -56,13 +56,13 @@ internal sealed record NodeServices(
     public FetchSessions FetchSessions { get; init; } = new(Settings.FetchSessionsMax, Guid.NewGuid);
 
     /// <summary>The committed offsets of the groups that this node coordinates.</summary>
-    public Groups.CommittedPositions Positions { get; init; } = new();
+    public Groups.CommittedOffsetCache Positions { get; init; } = new();
 
     /// <summary>Null if metrics are off.</summary>
     public RequestTimes? Times { get; init; }
 
     /// <summary>Null if events are disabled.</summary>
-    public EventTrail? Events { get; init; }
+    public EventRecorder? Events { get; init; }
 
     public NodeLimits Limits { get; } = new(Settings, Storage.Clock);
 
@@ -73,7 +73,7 @@ internal sealed record NodeServices(
 /// <summary>What sessions of other nodes need.</summary>
 /// <param name="Transport">Routes RPCs from and to other nodes.</param>
 /// <param name="Replicas">Routes the Raft messages of partitions.</param>
-internal sealed record PeerServices(PeerIdentity Identity, IActorRef Transport, ReplicaDoor Replicas);
+internal sealed record PeerServices(PeerIdentity Identity, IActorRef Transport, InboundReplicaRouter Replicas);
 
 /// <summary>Command: clients are served from now on.</summary>
 internal sealed record ServeClients;

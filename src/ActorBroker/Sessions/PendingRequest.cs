@@ -47,14 +47,14 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
     public IActorRef Session => session.Reference;
 
     /// <summary>Set only on connections that another node has opened.</summary>
-    public PeerGate? Gate
+    public PeerAuthenticator? Gate
     {
         get => session.Gate;
         set => session.Gate = value;
     }
 
     /// <summary>The client's identity and permissions.</summary>
-    public SessionLogin Login => session.Login;
+    public SessionAuthentication Authentication => session.Authentication;
 
     /// <summary>Null if neither the request nor the response needs filtering by ACLs.</summary>
     public RequestAccess? Access { get; set; }
@@ -83,15 +83,15 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
     public bool IsDone { get; private set; }
 
     /// <summary>Delays the completed response; <see cref="Timeout.InfiniteTimeSpan"/> withholds it. Used for fault injection and failed authentication.</summary>
-    public TimeSpan AnswerDelay { get; set; }
+    public TimeSpan ResponseDelay { get; set; }
 
     /// <summary>What the connection has counted for the answer so far.</summary>
     public long CountedBytes { get; set; }
 
     /// <summary>The encoded response; null until it exists, and for a request that has none.</summary>
-    public WireWriter? Answer { get; private set; }
+    public WireWriter? Response { get; private set; }
 
-    public long AnswerBytes => Answer?.Length ?? 0;
+    public long ResponseBytes => Response?.Length ?? 0;
 
     /// <summary>The response's maximum size, charged to the connection's limit in advance.</summary>
     public long ReservedBytes { get; private set; }
@@ -149,17 +149,17 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
 
         Access?.Complete(this, response);
         response.ThrottleTimeMs = Quotas.Pause(Header.Key);
-        Answer = new WireWriter();
-        ResponseEncoder.Encode(Answer, Header.Key, Header.Version, Header.CorrelationId, response);
-        HoldAnswer(Answer);
+        Response = new WireWriter();
+        ResponseEncoder.Encode(Response, Header.Key, Header.Version, Header.CorrelationId, response);
+        HoldResponse(Response);
         Finish();
     }
 
     /// <summary>Responds to an unsupported ApiVersions version in the format of version 0, which every client can read (KIP-511).</summary>
     public void ReplyUnsupportedApiVersions(RequestTable table)
     {
-        Answer = new WireWriter();
-        ResponseEncoder.Encode(Answer, Header.Key, 0, Header.CorrelationId, table.Describe(ErrorCode.UnsupportedVersion));
+        Response = new WireWriter();
+        ResponseEncoder.Encode(Response, Header.Key, 0, Header.CorrelationId, table.Describe(ErrorCode.UnsupportedVersion));
         Finish();
     }
 
@@ -174,21 +174,21 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
     /// <param name="refusal">Null if the action was allowed.</param>
     /// <param name="user">Defaults to the authenticated user.</param>
     public void Audit(string action, string what, string? refusal = null, string? user = null) =>
-        Node.Security.Audit?.Add(user ?? Login.Rights.User, session.ClientAddress, Header.ClientId, action, what, refusal);
+        Node.Security.Audit?.Add(user ?? Authentication.Permissions.User, session.ClientAddress, Header.ClientId, action, what, refusal);
 
     /// <summary>Lifts the request size limit for unauthenticated clients.</summary>
-    public void LoggedIn() => session.LoggedIn();
+    public void OnAuthenticated() => session.OnAuthenticated();
 
     /// <summary>Stops serving the connection, and closes it after this response.</summary>
     /// <param name="delay">How long to delay the response.</param>
-    public void EndAfterAnswer(TimeSpan delay)
+    public void EndAfterResponse(TimeSpan delay)
     {
-        AnswerDelay = delay;
+        ResponseDelay = delay;
         session.IsEnding = true;
     }
 
     /// <summary>Logs that the request, or a part of it, was permanently rejected.</summary>
-    public void TellRefusal(string why) => session.TellRefusal(Header, why);
+    public void LogRejection(string why) => session.LogRejection(Header, why);
 
     /// <summary>Closes the connection, for errors that the protocol cannot express.</summary>
     public void CloseConnection(string why)
@@ -199,8 +199,8 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
 
     public void Dispose()
     {
-        Answer?.Dispose();
-        Answer = null;
+        Response?.Dispose();
+        Response = null;
         _leases?.ForEach(static lease => lease.Dispose());
         _leases = null;
         if (_held > 0)
@@ -215,18 +215,18 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
     {
         if (response.ErrorCode == 0)
         {
-            Answer = new WireWriter();
-            Answer.WriteInt32(response.AuthBytes.Length);
-            Answer.WriteRaw(response.AuthBytes);
+            Response = new WireWriter();
+            Response.WriteInt32(response.AuthBytes.Length);
+            Response.WriteRaw(response.AuthBytes);
         }
 
         Finish();
     }
 
     /// <summary>Charges the response's size beyond its batches. The request overhead covers a small one.</summary>
-    private void HoldAnswer(WireWriter answer)
+    private void HoldResponse(WireWriter response)
     {
-        var bytes = answer.Length - _held;
+        var bytes = response.Length - _held;
         if (bytes > NodeLimits.RequestOverhead)
         {
             session.Replies.Take(bytes);
@@ -236,7 +236,7 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
 
     private void Finish()
     {
-        IsDone = AnswerDelay == TimeSpan.Zero;
+        IsDone = ResponseDelay == TimeSpan.Zero;
         Target = null;
         Deadline = long.MaxValue;
         if (IsDone)
@@ -244,19 +244,19 @@ internal sealed class PendingRequest(ClientSessionActor session, RequestHeader h
             Node.Times?.Add(Header.Key, Node.Clock.GetElapsedTime(_arrivedAt));
         }
 
-        if (AnswerDelay > TimeSpan.Zero)
+        if (ResponseDelay > TimeSpan.Zero)
         {
-            Await(new KeptBack(this), AnswerDelay);
+            Await(new DelayedResponse(this), ResponseDelay);
         }
     }
 
-    private sealed class KeptBack(PendingRequest request) : IReplyTarget
+    private sealed class DelayedResponse(PendingRequest request) : IReplyTarget
     {
-        public void OnReply(IReply reply) => ReplyReturns.GiveBack(reply, request.Replies);
+        public void OnReply(IReply reply) => ReplyReturns.Release(reply, request.Replies);
 
         public void OnTimeout()
         {
-            request.AnswerDelay = TimeSpan.Zero;
+            request.ResponseDelay = TimeSpan.Zero;
             request.Finish();
         }
 

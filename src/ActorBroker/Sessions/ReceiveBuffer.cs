@@ -106,7 +106,7 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
             frame = _bytes.AsMemory(_start + FrameReader.LengthBytes, length);
             _start += FrameReader.LengthBytes + length;
             turn.End();    // even if the next request has begun, it queues behind other sessions
-            Learn(FrameReader.LengthBytes + length);
+            TrackFrameSize(FrameReader.LengthBytes + length);
         }
 
         return outcome;
@@ -163,7 +163,7 @@ internal sealed class ReceiveBuffer(int frameBytesMax, SharedLimit total, LimitT
     }
 
     /// <summary>Tracks the usual frame size. It rises at once for a large frame, and decays slowly with small ones.</summary>
-    private void Learn(int frameBytes)
+    private void TrackFrameSize(int frameBytes)
     {
         if (frameBytes > _usual)
         {

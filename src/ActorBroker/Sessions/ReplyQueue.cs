@@ -14,7 +14,7 @@ internal sealed class ReplyQueue
     public long RequestBytes { get; private set; }
 
     /// <summary>The actual or reserved size of the pending responses.</summary>
-    public long AnswerBytes { get; private set; }
+    public long ResponseBytes { get; private set; }
 
     /// <summary>The memory that the pending requests are charged in the node's limit.</summary>
     public long CountedBytes => RequestBytes + ((long)Length * NodeLimits.RequestOverhead);
@@ -53,7 +53,7 @@ internal sealed class ReplyQueue
         _ring[_first & (_ring.Length - 1)] = null;
         _first++;
         RequestBytes -= oldest.FrameBytes;
-        AnswerBytes -= oldest.CountedBytes;
+        ResponseBytes -= oldest.CountedBytes;
         request = oldest;
         return true;
     }
@@ -66,8 +66,8 @@ internal sealed class ReplyQueue
             return;
         }
 
-        var bytes = request.IsDone ? request.AnswerBytes : request.ReservedBytes;
-        AnswerBytes += bytes - request.CountedBytes;
+        var bytes = request.IsDone ? request.ResponseBytes : request.ReservedBytes;
+        ResponseBytes += bytes - request.CountedBytes;
         request.CountedBytes = bytes;
     }
 

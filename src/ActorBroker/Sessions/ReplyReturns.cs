@@ -7,7 +7,7 @@ namespace ActorBroker.Sessions;
 internal static class ReplyReturns
 {
     /// <param name="memory">The share that the reply was charged to.</param>
-    public static void GiveBack(IReply reply, LimitShare? memory = null)
+    public static void Release(IReply reply, LimitShare? memory = null)
     {
         if (reply is Fetched { Batches: { } batches } fetched)
         {

@@ -26,7 +26,7 @@ internal static class RequestAdmission
         }
 
         var why = $"it has a string of {longestString} bytes; the limit is {StringBytesMax}";
-        request.TellRefusal(why);
+        request.LogRejection(why);
         request.Refuse(body, ErrorCode.InvalidRequest, why);
     }
 
@@ -43,7 +43,7 @@ internal static class RequestAdmission
         if (body is MetadataRequest { Topics: null } all)
         {
             var visible = request.Node.Metadata.Current.Topics.Values
-                .Where(topic => request.Login.Rights.Allows(AccessOperation.Describe, ResourceKind.Topic, topic.Name));
+                .Where(topic => request.Authentication.Permissions.Allows(AccessOperation.Describe, ResourceKind.Topic, topic.Name));
             all.Topics = [.. visible.Select(topic => new MetadataRequest.MetadataRequestTopic { Name = topic.Name, TopicId = topic.Id })];
         }
 
@@ -63,9 +63,9 @@ internal static class RequestAdmission
         {
             deletion.Topics.ForEach(static topic => topic.TopicId = topic.Name is null ? topic.TopicId : Guid.Empty);
         }
-        else if (body is MetadataRequest question && version < FirstMetadataWithReliableTopicIds)
+        else if (body is MetadataRequest metadataRequest && version < FirstMetadataWithReliableTopicIds)
         {
-            question.Topics?.ForEach(static topic => topic.TopicId = topic.Name is null ? topic.TopicId : Guid.Empty);
+            metadataRequest.Topics?.ForEach(static topic => topic.TopicId = topic.Name is null ? topic.TopicId : Guid.Empty);
         }
     }
 }

@@ -12,7 +12,7 @@ internal sealed class RequestDispatcher(
     /// <summary>Closes the connection if a request is too large for its API or client. The request need not have arrived.</summary>
     public bool RefuseTooLarge(ApiKey? key, int bytes)
     {
-        if (session.Gate?.Peer is null && session.Login.WhyTooLarge(key, bytes) is { } why)
+        if (session.Gate?.Peer is null && session.Authentication.WhyTooLarge(key, bytes) is { } why)
         {
             session.Close(why);
             return true;
@@ -23,7 +23,7 @@ internal sealed class RequestDispatcher(
 
     public void Dispatch(ReadOnlyMemory<byte> frame)
     {
-        if (session.Login.ExpectsToken)
+        if (session.Authentication.ExpectsToken)
         {
             ServeToken(frame);
             return;
@@ -42,7 +42,7 @@ internal sealed class RequestDispatcher(
             return;
         }
 
-        if (session.Login.Admit(header.Key, header.ClientId) is { } refusal)
+        if (session.Authentication.Admit(header.Key, header.ClientId) is { } refusal)
         {
             session.Close(refusal);
             return;
@@ -70,7 +70,7 @@ internal sealed class RequestDispatcher(
 
         if (!RequestTable.IsForPeers(header.Key))
         {
-            session.Quotas.Meet(header.ClientId, session.Login.Rights.User);
+            session.Quotas.Resolve(header.ClientId, session.Authentication.Permissions.User);
         }
 
         Add(request);

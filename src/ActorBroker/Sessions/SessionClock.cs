@@ -18,7 +18,7 @@ internal enum SessionVerdict
     Unfinished,
 
     /// <summary>The client did not authenticate within the receive timeout.</summary>
-    NoLogin,
+    NotAuthenticated,
 
     /// <summary>No bytes have arrived for a while, so the receive buffer can be released.</summary>
     Quiet,
@@ -81,13 +81,13 @@ internal sealed class SessionClock(KafkaSettings settings)
     /// <param name="taken">The total bytes that the client has read, or null unless a response is being sent.</param>
     /// <param name="isUnfinished">A partial request is buffered.</param>
     /// <param name="holdsBuffer">It waits for bytes and has a buffer for them.</param>
-    /// <param name="owesLogin">The client has yet to authenticate.</param>
-    public SessionVerdict Check(long now, bool isServing, long? taken, bool isUnfinished, bool holdsBuffer, bool owesLogin = false)
+    /// <param name="needsAuthentication">The client has yet to authenticate.</param>
+    public SessionVerdict Check(long now, bool isServing, long? taken, bool isUnfinished, bool holdsBuffer, bool needsAuthentication = false)
     {
         Volatile.Write(ref _checkAt, now + _interval);
-        if (owesLogin && now - _startedAt >= settings.RequestReceiveTimeout.TotalMilliseconds)
+        if (needsAuthentication && now - _startedAt >= settings.RequestReceiveTimeout.TotalMilliseconds)
         {
-            return SessionVerdict.NoLogin;
+            return SessionVerdict.NotAuthenticated;
         }
 
         if (taken != _taken)
@@ -115,7 +115,7 @@ internal sealed class SessionClock(KafkaSettings settings)
             return SessionVerdict.Fine;
         }
 
-        return now - _requestedAt >= settings.IdleTimeout.TotalMilliseconds ? SessionVerdict.Idle : Rest(now, holdsBuffer, owesLogin);
+        return now - _requestedAt >= settings.IdleTimeout.TotalMilliseconds ? SessionVerdict.Idle : Rest(now, holdsBuffer, needsAuthentication);
     }
 
     /// <summary>Describes the timeout that the client exceeded, or returns null.</summary>
@@ -123,18 +123,18 @@ internal sealed class SessionClock(KafkaSettings settings)
     {
         SessionVerdict.Unread => $"it did not read its response for {settings.SendTimeout} (broker.kafka.send-timeout)",
         SessionVerdict.Unfinished => $"a request was not complete after {settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)",
-        SessionVerdict.NoLogin => $"it had not authenticated after {settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)",
+        SessionVerdict.NotAuthenticated => $"it had not authenticated after {settings.RequestReceiveTimeout} (broker.kafka.request-receive-timeout)",
         SessionVerdict.Fine or SessionVerdict.Idle or SessionVerdict.Quiet => null,
     };
 
-    private SessionVerdict Rest(long now, bool holdsBuffer, bool owesLogin)
+    private SessionVerdict Rest(long now, bool holdsBuffer, bool needsAuthentication)
     {
         if (now - _receivedAt < BufferKept.TotalMilliseconds)
         {
             return SessionVerdict.Fine;
         }
 
-        if (!owesLogin)
+        if (!needsAuthentication)
         {
             _isQuiet = true;
             Volatile.Write(ref _checkAt, _requestedAt + (long)Math.Ceiling(settings.IdleTimeout.TotalMilliseconds));

@@ -15,20 +15,20 @@ namespace ActorBroker.Sessions;
 internal sealed class SessionQuotas(NodeServices node, string address, Action<TimeSpan> wake, ClientLog? log = null)
 {
     /// <summary>The longest delay for connection_creation_rate. Clients wait at least 5 s for their first response, so the quota cannot lock out anyone, including the operator.</summary>
-    public static readonly TimeSpan ArrivalMax = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan ConnectionDelayMax = TimeSpan.FromSeconds(3);
 
     /// <summary>How often a long pause checks whether the quotas have changed.</summary>
-    private static readonly TimeSpan LookPause = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(5);
 
     private ImmutableDictionary<QuotaEntity, LimitsByKey> _known = ImmutableDictionary<QuotaEntity, LimitsByKey>.Empty;
     private string? _clientId;
-    private string _user = ClientRights.Anonymous;
-    private (QuotaEntity Client, LimitsByKey Limits)[] _own = [];
-    private bool _hasCome;
+    private string _user = ClientPermissions.Anonymous;
+    private (QuotaEntity Client, LimitsByKey Limits)[] _applicable = [];
+    private bool _hasFirstRequest;
     private bool _hasProduced;
     private bool _limitsTime;
     private TimeSpan _pausedUntil;
-    private TimeSpan _toldUntil;
+    private TimeSpan _nextEventAt;
 
     /// <summary>The session reads no new request. A partial one is still completed, so that it does not hold memory during the pause.</summary>
     public bool IsPaused { get; private set; }
@@ -41,13 +41,13 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
     public bool HoldBack(ApiKey request)
     {
         var (wait, limit) = (TimeSpan.Zero, QuotaKey.ConnectionCreationRate);
-        if (!_hasCome)
+        if (!_hasFirstRequest)
         {
-            _hasCome = true;
-            Meet(null, _user);
+            _hasFirstRequest = true;
+            Resolve(null, _user);
             var place = DebtOf(QuotaKey.ConnectionCreationRate);
-            wait = place < ArrivalMax ? place : ArrivalMax;
-            Spend(QuotaKey.ConnectionCreationRate, place < ArrivalMax ? 1 : 0);
+            wait = place < ConnectionDelayMax ? place : ConnectionDelayMax;
+            Spend(QuotaKey.ConnectionCreationRate, place < ConnectionDelayMax ? 1 : 0);
         }
         else if (request == ApiKey.Produce && !_hasProduced)
         {
@@ -60,14 +60,14 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
     }
 
     /// <summary>Resolves the quotas for the client of a request.</summary>
-    public void Meet(string? clientId, string user)
+    public void Resolve(string? clientId, string user)
     {
         var quotas = node.Metadata.Current.Quotas;
         if (!ReferenceEquals(quotas, _known) || (!quotas.IsEmpty && (clientId != _clientId || user != _user)))
         {
             (_known, _clientId, _user) = (quotas, clientId, user);
-            _own = QuotaPrecedence.Resolve(quotas, user, clientId ?? "", address);
-            _limitsTime = Array.Exists(_own, static quota => quota.Limits.ContainsKey(QuotaKey.RequestPercentage));
+            _applicable = QuotaPrecedence.Resolve(quotas, user, clientId ?? "", address);
+            _limitsTime = Array.Exists(_applicable, static quota => quota.Limits.ContainsKey(QuotaKey.RequestPercentage));
         }
     }
 
@@ -85,7 +85,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
     /// <param name="limit">One of <see cref="QuotaKey"/>, in its unit, for a second.</param>
     public void Spend(string limit, double amount)
     {
-        foreach (var (client, limits) in _own)
+        foreach (var (client, limits) in _applicable)
         {
             if (limits.TryGetValue(limit, out var perSecond))
             {
@@ -99,7 +99,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
     public TimeSpan DebtOf(string limit)
     {
         var longest = TimeSpan.Zero;
-        foreach (var (client, limits) in _own)
+        foreach (var (client, limits) in _applicable)
         {
             if (limits.TryGetValue(limit, out var perSecond))
             {
@@ -115,7 +115,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
     /// <summary>The client's burst allowance for this quota, up to <paramref name="max"/>.</summary>
     public int BurstOf(string limit, int max)
     {
-        foreach (var (_, limits) in _own)
+        foreach (var (_, limits) in _applicable)
         {
             if (limits.TryGetValue(limit, out var perSecond))
             {
@@ -130,7 +130,7 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
     /// <returns>The throttle time in milliseconds, or 0.</returns>
     public int Pause(ApiKey request)
     {
-        if (_own.Length == 0)
+        if (_applicable.Length == 0)
         {
             return 0;
         }
@@ -177,29 +177,29 @@ internal sealed class SessionQuotas(NodeServices node, string address, Action<Ti
             node.Limits.CountPause(now + pause - (IsPaused ? _pausedUntil : now));
             (IsPaused, _pausedUntil) = (true, now + pause);
             WakeAfter(pause);
-            Tell(pause, limit, now);
+            RecordThrottling(pause, limit, now);
         }
 
         return (int)pause.TotalMilliseconds;
     }
 
     /// <summary>Records an event at most once a minute, because a throttled client pauses after every request.</summary>
-    private void Tell(TimeSpan pause, string limit, TimeSpan now)
+    private void RecordThrottling(TimeSpan pause, string limit, TimeSpan now)
     {
-        if (now >= _toldUntil && node.Events is not null)
+        if (now >= _nextEventAt && node.Events is not null)
         {
-            _toldUntil = now + TimeSpan.FromMinutes(1);
-            log?.TellThrottled(pause, Exceeded(limit, now));
+            _nextEventAt = now + TimeSpan.FromMinutes(1);
+            log?.RecordThrottled(pause, Exceeded(limit, now));
         }
     }
 
     private string Exceeded(string limit, TimeSpan now)
     {
-        var (client, limits) = _own.Where(quota => quota.Limits.ContainsKey(limit)).MaxBy(quota => BudgetOf(quota.Client, limit, quota.Limits[limit], now).DebtAt(now));
+        var (client, limits) = _applicable.Where(quota => quota.Limits.ContainsKey(limit)).MaxBy(quota => BudgetOf(quota.Client, limit, quota.Limits[limit], now).DebtAt(now));
         return string.Create(CultureInfo.InvariantCulture, $"{limit} = {limits[limit]} of {client}");
     }
 
-    private void WakeAfter(TimeSpan pause) => wake(pause < LookPause ? pause : LookPause);
+    private void WakeAfter(TimeSpan pause) => wake(pause < RecheckInterval ? pause : RecheckInterval);
 
     private RateBudget BudgetOf(QuotaEntity client, string limit, double perSecond, TimeSpan now) =>
         node.Limits.Budgets.Of(new BudgetName(client.Type, client.Name, limit, perSecond, client.ClientName), now);

@@ -91,12 +91,12 @@ internal sealed class LockWindow
             }
 
             ScanRecord(0);
-            Vanish(Scanned - 1);
+            MarkRemoved(Scanned - 1);
         }
     }
 
     /// <summary>Retention or compaction removed the record. A member that holds it can still acknowledge it.</summary>
-    public void Vanish(long offset)
+    public void MarkRemoved(long offset)
     {
         if (StateOf(offset) == RecordState.Available)
         {
@@ -108,7 +108,7 @@ internal sealed class LockWindow
     {
         for (var offset = Start; offset < Math.Min(logStart, Scanned); offset++)
         {
-            Vanish(offset);
+            MarkRemoved(offset);
         }
 
         ScanGap(logStart);

@@ -48,5 +48,5 @@ internal sealed class LogEndsActor : ReceiveActor, IWithTimers
     }
 
     private long[] EndsOf(Guid topic, int[] partitions) =>
-        Array.ConvertAll(partitions, partition => _node.FindLeader(topic, partition)?.Figures?.HighWatermark ?? -1);
+        Array.ConvertAll(partitions, partition => _node.FindLeader(topic, partition)?.Metrics?.HighWatermark ?? -1);
 }

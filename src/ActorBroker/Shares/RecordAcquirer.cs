@@ -66,7 +66,7 @@ internal sealed class RecordAcquirer(LockWindow window, BatchCache cache)
 
             if (offset >= 0 && batch.RecordFrom(offset).Offset != offset)
             {
-                window.Vanish(offset);
+                window.MarkRemoved(offset);
             }
             else if (window.Scanned < batch.End && window.CanScan)
             {

@@ -16,7 +16,7 @@ namespace ActorBroker.Shares;
 internal sealed class ShareDeadLetters(
     ShareServices node, string group, TopicPartition source, LockWindow window, BatchCache cache, ShareHistory history, IActorRef self)
 {
-    private const string KafkaPrefix = OwnNames.Prefix + "dlq.errors.";
+    private const string KafkaPrefix = InternalNames.Prefix + "dlq.errors.";
     private const int RecordsMax = 500;
     private const int RetryMs = 1000;
     private const int TimeoutMs = 10_000;

@@ -31,7 +31,7 @@ internal sealed class ShareHistory(ShareServices node, string group, TopicPartit
     {
         if (Add(needsOperator ? "cannot write dead letters of" : "is retrying dead letters of", problem) && needsOperator)
         {
-            log.Warning("{0}: share group {1} cannot write dead letters: {2}", partition, EventTrail.Short(group), problem);
+            log.Warning("{0}: share group {1} cannot write dead letters: {2}", partition, EventRecorder.Short(group), problem);
         }
     }
 
@@ -39,7 +39,7 @@ internal sealed class ShareHistory(ShareServices node, string group, TopicPartit
     {
         if (Add("cannot read", failure.Message))
         {
-            log.Error(failure, "{0}: share group {1} failed, and will reload its state", partition, EventTrail.Short(group));
+            log.Error(failure, "{0}: share group {1} failed, and will reload its state", partition, EventRecorder.Short(group));
         }
     }
 
@@ -51,7 +51,7 @@ internal sealed class ShareHistory(ShareServices node, string group, TopicPartit
         }
 
         _quietUntil[what] = node.Now + QuietMs;
-        var text = $"{EventTrail.Short(group)} {what} {CausalEvent.PartitionsMark}";
+        var text = $"{EventRecorder.Short(group)} {what} {CausalEvent.PartitionsMark}";
         node.Settings.Events?.Add(
             new CausalEvent(EventKinds.Delivery, text, cause) { Group = group, Member = member, Partitions = [partition] });
         return true;

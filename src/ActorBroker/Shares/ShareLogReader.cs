@@ -17,7 +17,7 @@ internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, B
     private long _pausedUntil;
 
     /// <summary>When the pending lookup began, or null.</summary>
-    public long? LookingSince { get; private set; }
+    public long? LookupStartedAt { get; private set; }
 
     public void FindLogStart() => Find(OffsetQuestion.Earliest, 0, isCommittedOnly: false);
 
@@ -26,9 +26,9 @@ internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, B
     public void FindResetOffset(ShareGroupConfig config)
     {
         var since = Math.Max(0, node.WallTime.ToUnixTimeMilliseconds() - (long)(config.ResetAge ?? default).TotalMilliseconds);
-        var question = config.ResetAge is not null ? OffsetQuestion.AtTimestamp
+        var kind = config.ResetAge is not null ? OffsetQuestion.AtTimestamp
             : config.OffsetReset == "earliest" ? OffsetQuestion.Earliest : OffsetQuestion.Latest;
-        Find(question, since, config.IsCommittedOnly);
+        Find(kind, since, config.IsCommittedOnly);
     }
 
     public bool EndsLookup(RequestId id)
@@ -38,7 +38,7 @@ internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, B
             return false;
         }
 
-        (_lookup, LookingSince) = (null, null);
+        (_lookup, LookupStartedAt) = (null, null);
         return true;
     }
 
@@ -82,7 +82,7 @@ internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, B
 
     public void Cancel()
     {
-        (_lookup, LookingSince) = (null, null);
+        (_lookup, LookupStartedAt) = (null, null);
         CancelRead();
     }
 
@@ -97,10 +97,10 @@ internal sealed class ShareLogReader(ShareServices node, PartitionRoute route, B
         return true;
     }
 
-    private void Find(OffsetQuestion question, long timestamp, bool isCommittedOnly)
+    private void Find(OffsetQuestion kind, long timestamp, bool isCommittedOnly)
     {
-        _lookup = new FindOffset(NextId(), question, timestamp, route.Epoch) { IsCommittedOnly = isCommittedOnly };
-        LookingSince = node.Now;
+        _lookup = new FindOffset(NextId(), kind, timestamp, route.Epoch) { IsCommittedOnly = isCommittedOnly };
+        LookupStartedAt = node.Now;
         route.Actor.Tell(_lookup, self);
     }
 

@@ -52,7 +52,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
         _writer = new ShareStateWriter(node, key, route.Epoch.Value, Self);
         _reader = new ShareLogReader(node, route, _cache, Self);
         _history = new ShareHistory(node, key.Group, partition, Context.GetLogger());
-        node.Settings.Positions.ShareCounters[(_group, partition)] = _counters;
+        node.Settings.OffsetCache.ShareCounters[(_group, partition)] = _counters;
 
         Receive<ServeShare>(OnServe);
         Receive<StopAcquiring>(stop => _requests.StopAcquiring(stop.Id, Sender));
@@ -87,7 +87,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     protected override void PostStop()
     {
         Unload(NotLeader);
-        _node.Settings.Positions.ShareCounters.TryRemove(new((_group, _partition), _counters));
+        _node.Settings.OffsetCache.ShareCounters.TryRemove(new((_group, _partition), _counters));
     }
 
     private void OnServe(ServeShare command)
@@ -113,11 +113,11 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
 
     private void BeginRound()
     {
-        if (_reader.LookingSince is null && _loaded is not null)
+        if (_reader.LookupStartedAt is null && _loaded is not null)
         {
             _reader.FindLogStart();
         }
-        else if (_reader.LookingSince is null && !_writer.IsBusy && _requests.HasArrivals)
+        else if (_reader.LookupStartedAt is null && !_writer.IsBusy && _requests.HasArrivals)
         {
             _writer.Claim();
         }
@@ -296,7 +296,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     {
         var now = _node.Now;
         _tickAt = long.MaxValue;
-        var isLate = (_writer.IsBusy && now - _writer.StartedAt >= TimeoutMs) || now - _reader.LookingSince >= TimeoutMs;
+        var isLate = (_writer.IsBusy && now - _writer.StartedAt >= TimeoutMs) || now - _reader.LookupStartedAt >= TimeoutMs;
 
         // The tick after a pause or a clock jump may overtake a reply that is on time.
         _lateSince = isLate ? _lateSince ?? now : null;
@@ -313,7 +313,7 @@ internal sealed class SharePartitionActor : ReceiveActor, IWithTimers
     private void ArmTimer()
     {
         var now = _node.Now;
-        var due = _loaded?.Window.NextDue is { } next && (next > now || _reader.LookingSince is null) ? next : long.MaxValue;
+        var due = _loaded?.Window.NextDue is { } next && (next > now || _reader.LookupStartedAt is null) ? next : long.MaxValue;
         var at = Math.Min(now + TickMs, Math.Min(_writer.RetryAt, due));
         if (at < _tickAt && (_loaded is not null || _requests.Count > 0))
         {

@@ -42,7 +42,7 @@ internal sealed class DataFolder : IDisposable
             var held = new FileStream(System.IO.Path.Combine(path, LockName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
             try
             {
-                return new DataFolder(path, Identify(path, node, isLasting: !deleteAtEnd), held, deleteAtEnd);
+                return new DataFolder(path, Identify(path, node, isDurable: !deleteAtEnd), held, deleteAtEnd);
             }
             catch
             {
@@ -93,7 +93,7 @@ internal sealed class DataFolder : IDisposable
     }
 
     /// <summary>Verifies that the folder belongs to this node, or records that it does.</summary>
-    private static Guid Identify(string path, NodeId node, bool isLasting)
+    private static Guid Identify(string path, NodeId node, bool isDurable)
     {
         var found = NodeProperties.Read(path);
         if (found is not null && found.Node != node)
@@ -114,7 +114,7 @@ internal sealed class DataFolder : IDisposable
         var current = new NodeProperties(node, id, Format);
         if (current != found)
         {
-            current.Write(path, isLasting);
+            current.Write(path, isDurable);
         }
 
         return id;

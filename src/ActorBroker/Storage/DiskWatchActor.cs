@@ -14,13 +14,13 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly NodeStorage _storage;
     private readonly DiskSpaceSettings _settings;
-    private readonly EventTrail? _events;
+    private readonly EventRecorder? _events;
     private readonly DiskReserve _forDeletion;
     private readonly DiskReserve _forStartup;
     private readonly Action _checkNow;
     private bool _hasReserveFailed;
 
-    public DiskWatchActor(NodeStorage storage, DiskSpaceSettings settings, EventTrail? events)
+    public DiskWatchActor(NodeStorage storage, DiskSpaceSettings settings, EventRecorder? events)
     {
         (_storage, _settings, _events) = (storage, settings, events);
         (_forDeletion, _forStartup) = (DiskReserve.ForDeletion(storage), DiskReserve.ForStartup(storage));
@@ -97,17 +97,17 @@ internal sealed class DiskWatchActor : ReceiveActor, IWithTimers
                 + "producers are refused until {4} are free, and this node's followers fall behind. Consumers are not affected. "
                 + "Free disk space, or keep less: retention.ms and retention.bytes can be changed now",
                 _storage.DataFolder, Size(free), Size(total), Size(mark), Size(enough));
-            Tell("refuses producers", $"its disk has {Size(free)} left, and {Size(mark)} is the minimum");
+            RecordEvent("refuses producers", $"its disk has {Size(free)} left, and {Size(mark)} is the minimum");
         }
         else if (isShort && free >= enough)
         {
             _storage.Space.Shortage = null;
             _log.Info("The disk with {0} has {1} left: producers are served again", _storage.DataFolder, Size(free));
-            Tell("serves producers again", $"its disk has {Size(free)} left");
+            RecordEvent("serves producers again", $"its disk has {Size(free)} left");
         }
     }
 
-    private void Tell(string what, string cause) =>
+    private void RecordEvent(string what, string cause) =>
         _events?.Add(new CausalEvent(EventKinds.Node, $"node {_events.Node} {what}", cause) { Nodes = [_events.Node.Value] });
 
     private static string Size(long bytes) => bytes >= ByteSizes.GiB

@@ -58,7 +58,7 @@ public sealed class NodeStorage(ILogFiles files, string dataFolder, TimeProvider
     /// <exception cref="Log.LogIOException">A disk operation failed.</exception>
     public void TakeOver()
     {
-        const string MetadataBefore = OwnNames.ClusterMetadata + "-0";
+        const string MetadataBefore = InternalNames.ClusterMetadata + "-0";
         DiskReserve.ReleaseForStartup(this);
         var isChanged = false;
         foreach (var name in Files.ListFolders(PartitionsFolder))

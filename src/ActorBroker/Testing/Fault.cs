@@ -11,7 +11,7 @@ public sealed class Fault : IDisposable
 {
     private readonly Func<PendingRequest, IRequest, bool> _concerns;
     private readonly int _times;
-    private int _felt;
+    private int _affected;
     private int _isOver;
 
     internal Fault(ApiKey kind, int times, Func<PendingRequest, IRequest, bool> concerns, Action<RequestHandler, PendingRequest, IRequest> handle)
@@ -25,7 +25,7 @@ public sealed class Fault : IDisposable
     public ApiKey Kind { get; }
 
     /// <summary>Number of requests affected so far.</summary>
-    public int Felt => Math.Min(Volatile.Read(ref _felt), _times);
+    public int Felt => Math.Min(Volatile.Read(ref _affected), _times);
 
     /// <summary>Handles an affected request instead of the normal handler.</summary>
     internal Action<RequestHandler, PendingRequest, IRequest> Handle { get; }
@@ -34,9 +34,9 @@ public sealed class Fault : IDisposable
     public void Dispose() => Volatile.Write(ref _isOver, 1);
 
     /// <summary>Whether the fault applies to this request, which is then counted.</summary>
-    internal bool Takes(PendingRequest request, IRequest body) =>
-        request.Header.Key == Kind && Volatile.Read(ref _isOver) == 0 && Volatile.Read(ref _felt) < _times && _concerns(request, body)
-        && Interlocked.Increment(ref _felt) <= _times;
+    internal bool TryApply(PendingRequest request, IRequest body) =>
+        request.Header.Key == Kind && Volatile.Read(ref _isOver) == 0 && Volatile.Read(ref _affected) < _times && _concerns(request, body)
+        && Interlocked.Increment(ref _affected) <= _times;
 }
 
 /// <summary>The faults that are in force, the oldest first.</summary>
@@ -51,7 +51,7 @@ internal sealed class FaultList
     {
         foreach (var fault in _all)
         {
-            if (fault.Takes(request, body))
+            if (fault.TryApply(request, body))
             {
                 return fault;
             }

@@ -15,7 +15,7 @@ namespace ActorBroker.Testing;
 internal sealed class HeldData(ActorSystem system, PublishedImage image, PartitionDirectory directory)
 {
     private const int ReadBytes = 4 * ByteSizes.MiB;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
     public IReadOnlyDictionary<string, int> Topics =>
         image.Current.Topics.Values.Where(topic => !topic.IsInternal).ToImmutableSortedDictionary(topic => topic.Name, topic => topic.Partitions.Length);
@@ -59,7 +59,7 @@ internal sealed class HeldData(ActorSystem system, PublishedImage image, Partiti
 
             using (batches)
             {
-                var read = new DoorRecords(from, int.MaxValue);
+                var read = new GatewayRecords(from, int.MaxValue);
                 if (read.Take(batches.Bytes.Span) is { } problem)
                 {
                     throw new InvalidDataException($"{name}: {problem}.");
@@ -71,14 +71,14 @@ internal sealed class HeldData(ActorSystem system, PublishedImage image, Partiti
             from = fetched.Next;
         }
 
-        Task<IReply> AskAsync(IPartitionMessage question) => partition.Ask<IReply>(question, Patience);
+        Task<IReply> AskAsync(IPartitionMessage request) => partition.Ask<IReply>(request, TimeLimit);
 
         async Task<Offset> StartAsync() =>
             As<OffsetFound>(await AskAsync(new FindOffset(default, OffsetQuestion.Earliest, -1, LeaderEpoch.None)).ConfigureAwait(false)).Offset;
 
         T As<T>(IReply reply) => reply switch
         {
-            T answer => answer,
+            T response => response,
             var refusal => throw new InvalidOperationException($"{name} cannot be read now: {(refusal as FetchRefused)?.Error}."),
         };
     }
@@ -92,13 +92,13 @@ internal sealed class HeldData(ActorSystem system, PublishedImage image, Partiti
     }
 
     /// <returns>Null if the node has no group state yet.</returns>
-    private async Task<T?> AskGroupsAsync<T>(object question)
+    private async Task<T?> AskGroupsAsync<T>(object request)
         where T : class, IReply
     {
         ThrowIfStopped();
-        return await system.ActorSelection("/user/broker/groups").Ask<IReply>(question, Patience).ConfigureAwait(false) switch
+        return await system.ActorSelection("/user/broker/groups").Ask<IReply>(request, TimeLimit).ConfigureAwait(false) switch
         {
-            T answer => answer,
+            T response => response,
             GroupRefused { Error: GroupError.CoordinatorNotAvailable } => null,
             var refusal => throw new InvalidOperationException($"Groups cannot be read now: {(refusal as GroupRefused)?.Error}."),
         };

@@ -52,7 +52,7 @@ internal sealed class LostLeaders
 
     private sealed class SeenDirectory(PartitionDirectory directory, LostLeaders lost) : PartitionDirectory
     {
-        public override Observability.TrafficBook Traffic => directory.Traffic;
+        public override Observability.TopicTrafficTable Traffic => directory.Traffic;
 
         public override IReadOnlyDictionary<TopicPartition, PartitionRoute> Routes => directory.Routes;
 

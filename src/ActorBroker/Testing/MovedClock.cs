@@ -10,15 +10,15 @@ internal sealed class MovedClock : TimeProvider, IDisposable
     private readonly TimeProvider _given;
     private readonly ITimer _timer;
     private Reading _last;
-    private TimeSpan _toldAt;
-    private long _toldReal;
+    private TimeSpan _checkedAt;
+    private long _checkedAtReal;
 
     /// <param name="onMoved">Called when the test's clock has advanced further than real time.</param>
     public MovedClock(TimeProvider given, Action onMoved)
     {
         _given = given;
         _last = new Reading(System.GetTimestamp(), given.GetTimestamp(), TimeSpan.Zero);
-        (_toldAt, _toldReal) = (TimeSpan.Zero, _last.Real);
+        (_checkedAt, _checkedAtReal) = (TimeSpan.Zero, _last.Real);
         _timer = given.CreateTimer(_ => OnTimer(onMoved), null, Interval, Timeout.InfiniteTimeSpan);
     }
 
@@ -54,8 +54,8 @@ internal sealed class MovedClock : TimeProvider, IDisposable
     private void OnTimer(Action onMoved)
     {
         var (now, real) = (TimeSpan.FromTicks(GetTimestamp()), System.GetTimestamp());
-        var isMoved = now - _toldAt > System.GetElapsedTime(_toldReal, real) + (Interval / 2);
-        (_toldAt, _toldReal) = (now, real);
+        var isMoved = now - _checkedAt > System.GetElapsedTime(_checkedAtReal, real) + (Interval / 2);
+        (_checkedAt, _checkedAtReal) = (now, real);
         if (isMoved)
         {
             onMoved();

@@ -43,7 +43,7 @@ public sealed class NodeFaults
     {
         if (kind == ApiKey.ApiVersions || error == ErrorCode.None)
         {
-            throw new ArgumentException($"{kind} cannot be refused with {error}: {(error == ErrorCode.None ? "that is no error" : "without its answer a client can ask for nothing else. Drop it, or cut connections")}.");
+            throw new ArgumentException($"{kind} cannot be refused with {error}: {(error == ErrorCode.None ? "that is no error" : "without its response a client cannot send any other request. Drop it, or cut connections")}.");
         }
 
         return Add(kind, times, topic, clientId, (_, request, body) => request.Refuse(body, error, Reason));
@@ -56,7 +56,7 @@ public sealed class NodeFaults
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(by, TimeSpan.Zero);
         return Add(kind, times, topic, clientId, (handler, request, body) =>
         {
-            request.AnswerDelay = by;
+            request.ResponseDelay = by;
             handler.Handle(request, body);
         });
     }
@@ -71,7 +71,7 @@ public sealed class NodeFaults
     public Fault DropAnswer(ApiKey kind, int times = int.MaxValue, string? topic = null, string? clientId = null) =>
         Add(kind, times, topic, clientId, (handler, request, body) =>
         {
-            request.AnswerDelay = Timeout.InfiniteTimeSpan;
+            request.ResponseDelay = Timeout.InfiniteTimeSpan;
             handler.Handle(request, body);
         });
 
@@ -94,7 +94,7 @@ public sealed class NodeFaults
 
         // An unclean election of the only replica flushes its log and starts a new epoch, which clients see only after disposal.
         _lost.Add(route.TopicId, partition, new Log.LeaderEpoch(int.MaxValue));
-        route.Actor.Tell(new Assign(route.Epoch, Move: null) { IsLeftAlone = true }, ActorRefs.NoSender);
+        route.Actor.Tell(new ReplicaAssignment(route.Epoch, Move: null) { IsLeftAlone = true }, ActorRefs.NoSender);
         await route.Actor.Ask<IReply>(new ListProducers(default), TimeSpan.FromSeconds(30)).ConfigureAwait(false);
         var lost = new LostLeader(() => _lost.Add(route.TopicId, partition, route.Epoch));
         if (duration is { } time)

@@ -12,7 +12,7 @@ public static class TopicNames
     public const string TransactionState = "__transaction_state";
 
     /// <summary>Kafka's name for the metadata log, which is not a topic.</summary>
-    public const string ClusterMetadata = OwnNames.ClusterMetadata;
+    public const string ClusterMetadata = InternalNames.ClusterMetadata;
 
     /// <summary>The cluster's event history. Unlike the other internal topics, it uses retention instead of compaction.</summary>
     public const string ClusterEvents = Messages.CausalEvent.Topic;

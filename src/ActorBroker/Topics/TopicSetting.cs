@@ -33,10 +33,10 @@ public sealed record TopicSetting(
 
     /// <summary>All settings by name.</summary>
     public static readonly FrozenDictionary<string, TopicSetting> All = Sizes().Concat(Flushing()).Concat(Define())
-        .Concat(IdleTopicSettings.All()).Concat(DeliverySettings.All()).Concat(LinkSettings.All()).Concat(TableSettings.All())
+        .Concat(IgnoredTopicSettings.All()).Concat(DeliverySettings.All()).Concat(LinkSettings.All()).Concat(TableSettings.All())
         .Concat(TieringSettings.All()).ToFrozenDictionary(setting => setting.Name, StringComparer.Ordinal);
 
-    /// <summary>It has no effect, whatever its value: see <see cref="IdleTopicSettings"/>.</summary>
+    /// <summary>It has no effect, whatever its value: see <see cref="IgnoredTopicSettings"/>.</summary>
     public bool IsIdle { get; init; }
 
     /// <summary>The first metadata version (MetadataState.EventsVersion) that knows the setting; 0 for all. It cannot be set while the cluster has older nodes.</summary>

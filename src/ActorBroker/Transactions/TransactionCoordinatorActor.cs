@@ -15,13 +15,13 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     private static readonly TimeSpan ExpiryInterval = TimeSpan.FromMinutes(10);
 
     /// <summary>Unacknowledged markers are resent after this time.</summary>
-    private static readonly TimeSpan ToldAgainAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan MarkerRetryInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>EndTxn waits at most this long for the markers. Waiting lets the producer begin its next transaction at once.</summary>
-    private static readonly TimeSpan AnsweredWithin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MarkerWaitMax = TimeSpan.FromSeconds(1);
 
     /// <summary>Requests that may wait until a change of their transactional id is stored.</summary>
-    private const int JoiningMax = 1000;
+    private const int QueuedAddsMax = 1000;
 
     private readonly TransactionSettings _settings;
     private readonly Dictionary<string, TransactionEntry> _entries = new(StringComparer.Ordinal);
@@ -41,7 +41,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
 
     protected override void Clear()
     {
-        AnswerWaiting(TransactionError.CoordinatorNotAvailable);
+        FailPendingRequests(TransactionError.CoordinatorNotAvailable);
         _entries.Clear();
     }
 
@@ -76,8 +76,8 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         {
             if (entry.State.IsEnding)
             {
-                entry.Untold = [.. entry.State.Partitions];
-                TellPartitions(entry);
+                entry.PendingMarkers = [.. entry.State.Partitions];
+                SendMarkers(entry);
             }
             else if (entry.State.Status == TransactionStatus.Ongoing)
             {
@@ -95,7 +95,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         Receive<AddToTransaction>(command => OnAdd(command, command.ProducerId, command.ProducerEpoch, command.Partitions));
         Receive<CheckInTransaction>(OnCheck);
         Receive<FinishTransaction>(OnFinish);
-        Receive<PartitionsTold>(OnTold);
+        Receive<MarkersWritten>(OnMarkersWritten);
         Receive<DescribeTransaction>(OnDescribe);
         Receive<ListTransactions>(command => Sender.Tell(new TransactionsListed(command.Id, TransactionError.None,
             [.. _entries.Values.Where(entry => entry.State.IsKnown).Select(entry => new ListedTransaction(entry.Id, entry.State.ProducerId, entry.State.Status, entry.State.StartedAt))])));
@@ -105,9 +105,9 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     }
 
     /// <summary>The next coordinator writes the outstanding markers.</summary>
-    protected override void End() => AnswerWaiting(TransactionError.NotCoordinator);
+    protected override void End() => FailPendingRequests(TransactionError.NotCoordinator);
 
-    private void AnswerWaiting(TransactionError error)
+    private void FailPendingRequests(TransactionError error)
     {
         foreach (var entry in _entries.Values)
         {
@@ -155,7 +155,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             ? TransactionError.ConcurrentTransactions
             : entry.State.Begin(command.Timeout, command.ProducerId, command.ProducerEpoch, command.FreshProducerId, WallNow);
         var before = entry.State;
-        Carry(entry, step, error =>
+        StoreAndRespond(entry, step, error =>
         {
             client.Tell(error == TransactionError.None ? new ProducerBegun(command.Id, error, entry.State.ProducerId, entry.State.Epoch) : new ProducerBegun(command.Id, error));
             if (step.Next is not null && error == step.Error)
@@ -168,36 +168,36 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     private void OnAdd(ITransactionCommand command, long producerId, short epoch, IEnumerable<TopicPartition> partitions)
     {
         var client = Sender;
-        Action<TransactionError> answer = error => client.Tell(new TransactionAnswered(command.Id, error));
+        Action<TransactionError> respond = error => client.Tell(new TransactionAnswered(command.Id, error));
         if (_entries.GetValueOrDefault(command.TransactionalId) is not { } entry)
         {
-            answer(TransactionError.InvalidProducerIdMapping);
+            respond(TransactionError.InvalidProducerIdMapping);
         }
-        else if (entry.IsStoring && entry.Joining.Count < JoiningMax)
+        else if (entry.IsStoring && entry.QueuedAdds.Count < QueuedAddsMax)
         {
-            entry.Joining.Add(new JoiningPartitions(producerId, epoch, [.. partitions], answer));
+            entry.QueuedAdds.Add(new QueuedPartitionAdd(producerId, epoch, [.. partitions], respond));
         }
         else
         {
-            Add(entry, producerId, epoch, partitions, answer);
+            Add(entry, producerId, epoch, partitions, respond);
         }
     }
 
-    private void Add(TransactionEntry entry, long producerId, short epoch, IEnumerable<TopicPartition> partitions, Action<TransactionError> answer) =>
-        Carry(entry, entry.IsStoring ? TransactionError.ConcurrentTransactions : entry.State.Add(producerId, epoch, partitions, WallNow), answer);
+    private void Add(TransactionEntry entry, long producerId, short epoch, IEnumerable<TopicPartition> partitions, Action<TransactionError> respond) =>
+        StoreAndRespond(entry, entry.IsStoring ? TransactionError.ConcurrentTransactions : entry.State.Add(producerId, epoch, partitions, WallNow), respond);
 
     /// <summary>Adds the partitions of all queued requests, batched per producer epoch.</summary>
-    private void AddJoining(TransactionEntry entry)
+    private void AddQueuedPartitions(TransactionEntry entry)
     {
-        JoiningPartitions[] all = [.. entry.Joining];
-        entry.Joining.Clear();
+        QueuedPartitionAdd[] all = [.. entry.QueuedAdds];
+        entry.QueuedAdds.Clear();
         foreach (var same in all.GroupBy(each => (each.ProducerId, each.ProducerEpoch)))
         {
             Add(entry, same.Key.ProducerId, same.Key.ProducerEpoch, same.SelectMany(each => each.Partitions), error =>
             {
-                foreach (var joining in same)
+                foreach (var queued in same)
                 {
-                    joining.Answer(error);
+                    queued.Respond(error);
                 }
             });
         }
@@ -228,7 +228,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         var step = entry.IsStoring
             ? TransactionError.ConcurrentTransactions
             : entry.State.End(command.ProducerId, command.ProducerEpoch, command.IsCommitted, command.Rises, command.FreshProducerId, WallNow);
-        Carry(entry, step, error =>
+        StoreAndRespond(entry, step, error =>
         {
             if (error != TransactionError.None)
             {
@@ -236,20 +236,20 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
                 return;
             }
 
-            entry.Waiting = (client, command.Id, Now + AnsweredWithin);
+            entry.Waiting = (client, command.Id, Now + MarkerWaitMax);
             if (!entry.State.IsEnding)
             {
-                entry.Answer();
+                entry.Respond();
             }
         });
     }
 
     /// <summary>Stores the step's new state, if any, and then responds.</summary>
-    private void Carry(TransactionEntry entry, TransactionStep step, Action<TransactionError> answer)
+    private void StoreAndRespond(TransactionEntry entry, TransactionStep step, Action<TransactionError> respond)
     {
         if (step.Next is not { } next)
         {
-            answer(step.Error);
+            respond(step.Error);
             return;
         }
 
@@ -264,7 +264,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             entry.IsStoring = false;
             if (!written.IsStored)
             {
-                answer(TransactionError.CoordinatorNotAvailable);
+                respond(TransactionError.CoordinatorNotAvailable);
                 AfterFailure(entry, written);
                 return;
             }
@@ -272,12 +272,12 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             (entry.State, _entries[entry.Id]) = (next, entry);
             if (next.IsEnding)
             {
-                (entry.Number, entry.Untold) = (written.At.Value, [.. next.Partitions]);
-                TellPartitions(entry);
+                (entry.Number, entry.PendingMarkers) = (written.At.Value, [.. next.Partitions]);
+                SendMarkers(entry);
             }
 
-            answer(step.Error);
-            AddJoining(entry);
+            respond(step.Error);
+            AddQueuedPartitions(entry);
             EnsureTicks(NeedsTicks(entry));
         });
     }
@@ -285,45 +285,45 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
     /// <summary>Reloads the state unless the write certainly did not reach the log.</summary>
     private void AfterFailure(TransactionEntry entry, StateWritten written)
     {
-        entry.Joining.ForEach(joining => joining.Answer(TransactionError.CoordinatorNotAvailable));
-        entry.Joining.Clear();
+        entry.QueuedAdds.ForEach(queued => queued.Respond(TransactionError.CoordinatorNotAvailable));
+        entry.QueuedAdds.Clear();
         if (written.Error is not (AppendError.TooFewInSync or AppendError.Overloaded))
         {
             Reload();
         }
     }
 
-    private void TellPartitions(TransactionEntry entry)
+    private void SendMarkers(TransactionEntry entry)
     {
         var state = entry.State;
         var marker = ControlRecord.EndMarker(
             state.IsCommitted ? ControlType.Commit : ControlType.Abort, state.ProducerId, state.Epoch, Records.Epoch.Value, WallNow, entry.Number);
-        entry.ToldAt = Now;
-        Context.Parent.Tell(new TellPartitions(entry.Id, entry.Number, state.ProducerId, state.IsCommitted, marker, [.. entry.Untold]));
+        entry.MarkersSentAt = Now;
+        Context.Parent.Tell(new WriteMarkers(entry.Id, entry.Number, state.ProducerId, state.IsCommitted, marker, [.. entry.PendingMarkers]));
     }
 
     /// <summary>Completes the transaction once all markers are written. The next one can begin at once, because its records follow this write in the log.</summary>
-    private void OnTold(PartitionsTold told)
+    private void OnMarkersWritten(MarkersWritten markers)
     {
-        if (_entries.GetValueOrDefault(told.TransactionalId) is not { State.IsEnding: true, IsStoring: false } entry || entry.Number != told.Number)
+        if (_entries.GetValueOrDefault(markers.TransactionalId) is not { State.IsEnding: true, IsStoring: false } entry || entry.Number != markers.Number)
         {
             return;
         }
 
-        entry.Untold.ExceptWith(told.Partitions);
-        if (entry.Untold.Count > 0)
+        entry.PendingMarkers.ExceptWith(markers.Partitions);
+        if (entry.PendingMarkers.Count > 0)
         {
             return;
         }
 
         entry.State = entry.State.Complete(WallNow);
-        entry.Answer();
+        entry.Respond();
         Records.Write([(TransactionRecords.KeyOf(entry.Id), TransactionRecords.ValueOf(entry.State))], null, written =>
         {
             if (!written.IsStored)
             {
                 // Delay the reload: the resent markers would be acknowledged at once, and this write would fail again in a tight loop.
-                Timers.StartSingleTimer(nameof(ReloadTick), new ReloadTick(), ToldAgainAfter);
+                Timers.StartSingleTimer(nameof(ReloadTick), new ReloadTick(), MarkerRetryInterval);
             }
         });
     }
@@ -357,17 +357,17 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
             isNeeded = true;
             if (entry.Waiting is { } waiting && now > waiting.Until)
             {
-                entry.Answer();
+                entry.Respond();
             }
 
-            if (entry.State.IsEnding && now - entry.ToldAt > ToldAgainAfter)
+            if (entry.State.IsEnding && now - entry.MarkersSentAt > MarkerRetryInterval)
             {
-                TellPartitions(entry);
+                SendMarkers(entry);
             }
             else if (entry is { IsStoring: false, State.Status: TransactionStatus.Ongoing } && now - entry.OpenedAt > entry.State.Timeout)
             {
                 Log.Info("Aborting the transaction of {0}: it exceeded its timeout of {1}", entry.Id, entry.State.Timeout);
-                AbortLate(entry, wallNow);
+                AbortTimedOut(entry, wallNow);
             }
         }
 
@@ -378,10 +378,10 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
         }
     }
 
-    private void AbortLate(TransactionEntry entry, long wallNow)
+    private void AbortTimedOut(TransactionEntry entry, long wallNow)
     {
         var open = entry.State;
-        Carry(entry, new TransactionStep(TransactionError.None, open.Abort(wallNow)), error =>
+        StoreAndRespond(entry, new TransactionStep(TransactionError.None, open.Abort(wallNow)), error =>
         {
             if (error == TransactionError.None)
             {
@@ -407,7 +407,7 @@ internal sealed class TransactionCoordinatorActor : CoordinatorActor
                 {
                     _entries.Remove(entry.Id);
                     entry.State = TransactionState.None;
-                    AddJoining(entry);
+                    AddQueuedPartitions(entry);
                 }
                 else
                 {

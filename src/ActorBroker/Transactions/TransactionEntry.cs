@@ -19,22 +19,22 @@ internal sealed class TransactionEntry(string id)
     public bool IsStoring { get; set; }
 
     /// <summary>Requests to add partitions that arrived during that write.</summary>
-    public List<JoiningPartitions> Joining { get; } = [];
+    public List<QueuedPartitionAdd> QueuedAdds { get; } = [];
 
     /// <summary>The offset of the record that decided the last transaction's outcome. It increases with each transaction.</summary>
     public long Number { get; set; } = -1;
 
     /// <summary>The partitions that have not acknowledged their marker.</summary>
-    public HashSet<TopicPartition> Untold { get; set; } = [];
+    public HashSet<TopicPartition> PendingMarkers { get; set; } = [];
 
     /// <summary>When the markers were last sent, on the monotonic clock.</summary>
-    public TimeSpan ToldAt { get; set; }
+    public TimeSpan MarkersSentAt { get; set; }
 
     /// <summary>The EndTxn request that is waiting for the markers, or null.</summary>
     public (IActorRef Client, RequestId Id, TimeSpan Until)? Waiting { get; set; }
 
     /// <summary>Responds to the waiting EndTxn request.</summary>
-    public void Answer()
+    public void Respond()
     {
         if (Waiting is { } waiting)
         {
@@ -46,5 +46,5 @@ internal sealed class TransactionEntry(string id)
 }
 
 /// <summary>A queued request to add partitions to a transaction.</summary>
-/// <param name="Answer">Called once.</param>
-internal sealed record JoiningPartitions(long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions, Action<TransactionError> Answer);
+/// <param name="Respond">Called once.</param>
+internal sealed record QueuedPartitionAdd(long ProducerId, short ProducerEpoch, ImmutableArray<TopicPartition> Partitions, Action<TransactionError> Respond);

@@ -7,29 +7,29 @@ namespace ActorBroker.Transactions;
 internal static class TransactionHistory
 {
     /// <param name="state">Of the open transaction.</param>
-    public static void AddTimeout(this EventTrail trail, string id, TransactionState state) =>
-        trail.Add(Aborted(id, state, $"it was open for longer than {EventTrail.Seconds(state.Timeout)} (transaction.timeout.ms)"));
+    public static void AddTimeout(this EventRecorder trail, string id, TransactionState state) =>
+        trail.Add(Aborted(id, state, $"it was open for longer than {EventRecorder.Seconds(state.Timeout)} (transaction.timeout.ms)"));
 
     /// <summary>Call once an InitProducerId is stored.</summary>
     /// <param name="before">The state before that request.</param>
-    public static void AddBegun(this EventTrail trail, BeginProducer command, TransactionState before)
+    public static void AddBegun(this EventRecorder trail, BeginProducer command, TransactionState before)
     {
         if (!before.IsKnown || command.ProducerId >= 0)
         {
             return;    // the first producer, or an epoch bump by the current one
         }
 
-        var address = EventTrail.AddressOf(command.ClientHost);
-        var cause = $"client {EventTrail.Short(command.ClientId)} at {address} began with the same transactional id";
-        var told = before.Status == TransactionStatus.Ongoing
+        var address = EventRecorder.AddressOf(command.ClientHost);
+        var cause = $"client {EventRecorder.Short(command.ClientId)} at {address} began with the same transactional id";
+        var causalEvent = before.Status == TransactionStatus.Ongoing
             ? Aborted(command.TransactionalId, before, cause)
-            : new CausalEvent(EventKinds.Fence, $"the coordinator fenced earlier producers of {EventTrail.Short(command.TransactionalId)}", cause);
-        trail.Add(told with { TransactionalId = command.TransactionalId, Epoch = before.Epoch, Client = command.ClientId, Address = address });
+            : new CausalEvent(EventKinds.Fence, $"the coordinator fenced earlier producers of {EventRecorder.Short(command.TransactionalId)}", cause);
+        trail.Add(causalEvent with { TransactionalId = command.TransactionalId, Epoch = before.Epoch, Client = command.ClientId, Address = address });
     }
 
     private static CausalEvent Aborted(string id, TransactionState state, string cause) => new(
         EventKinds.TransactionAborted,
-        $"the coordinator aborted the transaction of {EventTrail.Short(id)}{(state.Partitions.Count > 0 ? $" in {CausalEvent.PartitionsMark}" : "")}",
+        $"the coordinator aborted the transaction of {EventRecorder.Short(id)}{(state.Partitions.Count > 0 ? $" in {CausalEvent.PartitionsMark}" : "")}",
         cause)
     {
         TransactionalId = id,

@@ -40,7 +40,7 @@ internal static class TransactionRecords
             ],
             TransactionLastUpdateTimestampMs = state.UpdatedAt,
             TransactionStartTimestampMs = state.StartedAt,
-            ClientTransactionVersion = (short)(state.HasRisen ? 2 : 0),
+            ClientTransactionVersion = (short)(state.HasBumpedEpoch ? 2 : 0),
         }.Write(writer, ValueVersion);
         return writer.ToArray();
     }
@@ -85,7 +85,7 @@ internal static class TransactionRecords
             FormerProducerId = read.PreviousProducerId,
             FormerEpoch = read.PreviousProducerEpoch,
             NextProducerId = read.NextProducerId,
-            HasRisen = read.ClientTransactionVersion >= 2,
+            HasBumpedEpoch = read.ClientTransactionVersion >= 2,
         };
     }
 }

@@ -8,7 +8,7 @@ namespace ActorBroker.Transactions;
 public sealed record TransactionSettings(int StatePartitions, TimeSpan TimeoutMax, TimeSpan IdExpiry)
 {
     /// <summary>Null if history is disabled.</summary>
-    internal EventTrail? Events { get; init; }
+    internal EventRecorder? Events { get; init; }
 
     public static TransactionSettings Read(SettingsReader at)
     {

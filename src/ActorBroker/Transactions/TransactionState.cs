@@ -28,7 +28,7 @@ internal sealed record TransactionState(
     public short FormerEpoch { get; init; } = -1;
 
     /// <summary>Whether ending the transaction bumped the epoch (transaction protocol version 2).</summary>
-    public bool HasRisen { get; init; }
+    public bool HasBumpedEpoch { get; init; }
 
     public bool IsKnown => ProducerId >= 0;
 
@@ -80,7 +80,7 @@ internal sealed record TransactionState(
             Partitions = [],
             StartedAt = -1,
             UpdatedAt = now,
-            HasRisen = false,
+            HasBumpedEpoch = false,
         });
     }
 
@@ -100,7 +100,7 @@ internal sealed record TransactionState(
             Partitions = all,
             StartedAt = isOpen ? StartedAt : now,
             UpdatedAt = now,
-            HasRisen = false,
+            HasBumpedEpoch = false,
         });
     }
 
@@ -111,16 +111,16 @@ internal sealed record TransactionState(
         : TransactionError.InvalidTransactionState;
 
     /// <summary>The producer ends its transaction.</summary>
-    /// <param name="rises">Bumps the epoch, so that a late request of this transaction cannot become part of the next one.</param>
+    /// <param name="bumpsEpoch">Bumps the epoch, so that a late request of this transaction cannot become part of the next one.</param>
     /// <param name="freshProducerId">As for <see cref="Begin"/>.</param>
-    public TransactionStep End(long producerId, short epoch, bool isCommitted, bool rises, long freshProducerId, long now)
+    public TransactionStep End(long producerId, short epoch, bool isCommitted, bool bumpsEpoch, long freshProducerId, long now)
     {
-        var hasEndedSo = (HasEnded || IsEnding) && IsCommitted == isCommitted;
+        var hasSameOutcome = (HasEnded || IsEnding) && IsCommitted == isCommitted;
         var isPreviousEpoch = (producerId == ProducerId && epoch == Epoch - 1) || (producerId == FormerProducerId && Epoch == 0);
-        if (rises && HasRisen && (HasEnded || IsEnding) && isPreviousEpoch)
+        if (bumpsEpoch && HasBumpedEpoch && (HasEnded || IsEnding) && isPreviousEpoch)
         {
             // The response was lost. The producer bumped the epoch itself, so it is not fenced.
-            return !hasEndedSo ? TransactionError.InvalidTransactionState
+            return !hasSameOutcome ? TransactionError.InvalidTransactionState
                 : IsEnding ? TransactionError.ConcurrentTransactions
                 : TransactionError.None;
         }
@@ -130,12 +130,12 @@ internal sealed record TransactionState(
             return error;
         }
 
-        if (Status != TransactionStatus.Ongoing && !rises)
+        if (Status != TransactionStatus.Ongoing && !bumpsEpoch)
         {
-            return HasEnded && hasEndedSo ? new TransactionStep(TransactionError.None) : TransactionError.InvalidTransactionState;
+            return HasEnded && hasSameOutcome ? new TransactionStep(TransactionError.None) : TransactionError.InvalidTransactionState;
         }
 
-        var isExhausted = rises && Epoch >= EpochMax;
+        var isExhausted = bumpsEpoch && Epoch >= EpochMax;
         if (isExhausted && freshProducerId < 0)
         {
             return TransactionError.NeedsProducerId;
@@ -144,18 +144,18 @@ internal sealed record TransactionState(
         var ending = this with
         {
             Status = isCommitted ? TransactionStatus.PrepareCommit : TransactionStatus.PrepareAbort,
-            Epoch = (short)(rises ? Epoch + 1 : Epoch),
+            Epoch = (short)(bumpsEpoch ? Epoch + 1 : Epoch),
             NextProducerId = isExhausted ? freshProducerId : -1,
             Partitions = Status == TransactionStatus.Ongoing ? Partitions : [],
             UpdatedAt = now,
-            HasRisen = rises,
+            HasBumpedEpoch = bumpsEpoch,
         };
         return new TransactionStep(TransactionError.None, ending.Partitions.IsEmpty ? ending.Complete(now) : ending);
     }
 
     /// <summary>Aborts the transaction and fences its producer.</summary>
     public TransactionState Abort(long now) =>
-        this with { Status = TransactionStatus.PrepareAbort, Epoch = (short)Math.Min(Epoch + 1, short.MaxValue), UpdatedAt = now, HasRisen = false };
+        this with { Status = TransactionStatus.PrepareAbort, Epoch = (short)Math.Min(Epoch + 1, short.MaxValue), UpdatedAt = now, HasBumpedEpoch = false };
 
     /// <summary>Completes the transaction after all markers are written.</summary>
     public TransactionState Complete(long now) => this with

@@ -17,18 +17,18 @@ internal sealed class TransactionsActor : CoordinatorsActor
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>A check fails after this time. An unacknowledged marker is dropped, and the coordinator resends it.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly TransactionSettings _settings;
     private readonly PartitionDirectory _directory;
     private readonly TimeProvider _clock;
     private readonly IActorRef _groups;
     private readonly IActorRef _transport;
-    private readonly Dictionary<long, (Action<TransactionError> Answer, TimeSpan Since)> _questions = [];
+    private readonly Dictionary<long, (Action<TransactionError> Respond, TimeSpan Since)> _pendingChecks = [];
 
     /// <summary>Checks that were sent to other nodes, kept so that they can be resent if the coordinator changes.</summary>
-    private readonly Dictionary<long, (NodeId Asked, CheckTransaction Question)> _askedOthers = [];
-    private readonly Dictionary<long, (TellPartitions Tell, TopicPartition Partition, IActorRef Coordinator, TimeSpan Since)> _told = [];
+    private readonly Dictionary<long, (NodeId Asked, CheckTransaction Question)> _remoteChecks = [];
+    private readonly Dictionary<long, (WriteMarkers Tell, TopicPartition Partition, IActorRef Coordinator, TimeSpan Since)> _pendingMarkers = [];
     private long _calls;
 
     /// <param name="groups">The node's <see cref="GroupsActor"/>, which writes the markers for transactional offset commits.</param>
@@ -41,15 +41,15 @@ internal sealed class TransactionsActor : CoordinatorsActor
         Receive<ITransactionCommand>(OnCommand);
         Receive<ListTransactions>(OnList);
         Receive<CheckTransaction>(OnCheck);
-        Receive<AskTransactionCheck>(OnCheckOfOther);
-        Receive<TransactionAnswered>(answered => Answered(answered.Id.Call, answered.Error));
-        Receive<TransactionCheckAnswered>(answered => Answered(answered.Call, (TransactionError)answered.Error));
-        Receive<TellPartitions>(OnTell);
-        Receive<PartitionsTold>(told => FindHere(told.TransactionalId)?.Tell(told));
-        Receive<Appended>(appended => OnTold(appended.Id.Call, isDone: true));
-        Receive<AppendRefused>(refused => OnTold(refused.Id.Call, refused.Error == AppendError.InvalidProducerEpoch));    // the partition already has a newer producer epoch
-        Receive<TopicReady>(ready => OnTold(ready.Id.Call, isDone: false));
-        Receive<ControllerRefused>(refused => OnTold(refused.Id.Call, refused.Error == ControllerError.UnknownTopic));
+        Receive<AskTransactionCheck>(OnRemoteCheck);
+        Receive<TransactionAnswered>(responded => CompleteCheck(responded.Id.Call, responded.Error));
+        Receive<TransactionCheckResponded>(responded => CompleteCheck(responded.Call, (TransactionError)responded.Error));
+        Receive<WriteMarkers>(OnWriteMarkers);
+        Receive<MarkersWritten>(pending => FindHere(pending.TransactionalId)?.Tell(pending));
+        Receive<Appended>(appended => OnMarkerResult(appended.Id.Call, isDone: true));
+        Receive<AppendRefused>(refused => OnMarkerResult(refused.Id.Call, refused.Error == AppendError.InvalidProducerEpoch));    // the partition already has a newer producer epoch
+        Receive<TopicReady>(ready => OnMarkerResult(ready.Id.Call, isDone: false));
+        Receive<ControllerRefused>(refused => OnMarkerResult(refused.Id.Call, refused.Error == ControllerError.UnknownTopic));
         Receive<SweepTick>(_ => Sweep());
         Receive<CoordinateAll>(_ => CoordinateAll());
         Receive<LeaderElected>(elected => Find(elected.Partition));    // load at once: open or decided transactions must end even if their producers never return
@@ -77,75 +77,75 @@ internal sealed class TransactionsActor : CoordinatorsActor
         }
     }
 
-    private void OnList(ListTransactions command) => AskAll<TransactionsListed>(command, (listed, isWhole) => new TransactionsListed(
+    private void OnList(ListTransactions command) => AskAll<TransactionsListed>(command, (listed, isComplete) => new TransactionsListed(
         command.Id,
-        listed.Select(each => each.Error).FirstOrDefault(error => error != TransactionError.None, isWhole ? TransactionError.None : TransactionError.CoordinatorNotAvailable),
+        listed.Select(each => each.Error).FirstOrDefault(error => error != TransactionError.None, isComplete ? TransactionError.None : TransactionError.CoordinatorNotAvailable),
         [.. listed.SelectMany(each => each.Transactions).OrderBy(each => each.TransactionalId, StringComparer.Ordinal)]));
 
     /// <summary>Handles a local partition's check. The coordinator may be on another node.</summary>
-    private void OnCheck(CheckTransaction question)
+    private void OnCheck(CheckTransaction request)
     {
-        var (partition, transaction) = (Sender, question.Transaction);
-        Action<TransactionError> answer = error =>
-            partition.Tell(new TransactionChecked(transaction.ProducerId, transaction.ProducerEpoch, ErrorOf(error), question.Epoch));
+        var (partition, transaction) = (Sender, request.Transaction);
+        Action<TransactionError> respond = error =>
+            partition.Tell(new TransactionChecked(transaction.ProducerId, transaction.ProducerEpoch, ErrorOf(error), request.Epoch));
         var coordinator = Topic is { } topic ? LeaderOf(topic, transaction.TransactionalId) : NodeId.None;
         if (coordinator == Node)
         {
-            CheckHere(question.Partition, transaction, answer);
+            CheckHere(request.Partition, transaction, respond);
         }
         else if (coordinator == NodeId.None)
         {
-            answer(TransactionError.CoordinatorNotAvailable);
+            respond(TransactionError.CoordinatorNotAvailable);
         }
         else
         {
-            AskOther(Ask(answer), coordinator, question);
+            SendRemoteCheck(RegisterCheck(respond), coordinator, request);
         }
     }
 
-    private void AskOther(long call, NodeId coordinator, CheckTransaction question)
+    private void SendRemoteCheck(long call, NodeId coordinator, CheckTransaction request)
     {
-        _askedOthers[call] = (coordinator, question);
-        var transaction = question.Transaction;
+        _remoteChecks[call] = (coordinator, request);
+        var transaction = request.Transaction;
         _transport.Tell(new TellNode(coordinator, new AskTransactionCheck(
-            call, question.Partition, transaction.TransactionalId, transaction.ProducerId, transaction.ProducerEpoch, transaction.MayJoin)));
+            call, request.Partition, transaction.TransactionalId, transaction.ProducerId, transaction.ProducerEpoch, transaction.MayJoin)));
     }
 
-    private void OnCheckOfOther(AskTransactionCheck question)
+    private void OnRemoteCheck(AskTransactionCheck request)
     {
         var node = Sender;
         CheckHere(
-            question.Partition,
-            new BatchTransaction(question.TransactionalId, question.ProducerId, question.ProducerEpoch, question.MayJoin),
-            error => node.Tell(new TransactionCheckAnswered(question.Call, (int)error)));
+            request.Partition,
+            new BatchTransaction(request.TransactionalId, request.ProducerId, request.ProducerEpoch, request.MayJoin),
+            error => node.Tell(new TransactionCheckResponded(request.Call, (int)error)));
     }
 
-    private void CheckHere(TopicPartition partition, BatchTransaction transaction, Action<TransactionError> answer)
+    private void CheckHere(TopicPartition partition, BatchTransaction transaction, Action<TransactionError> respond)
     {
         if (FindHere(transaction.TransactionalId) is { } coordinator)
         {
             coordinator.Tell(new CheckInTransaction(
-                new RequestId(Ask(answer), 0), transaction.TransactionalId, transaction.ProducerId, transaction.ProducerEpoch, partition, transaction.MayJoin));
+                new RequestId(RegisterCheck(respond), 0), transaction.TransactionalId, transaction.ProducerId, transaction.ProducerEpoch, partition, transaction.MayJoin));
         }
         else
         {
-            answer(TransactionError.NotCoordinator);
+            respond(TransactionError.NotCoordinator);
         }
     }
 
-    private long Ask(Action<TransactionError> answer)
+    private long RegisterCheck(Action<TransactionError> respond)
     {
-        _questions.Add(++_calls, (answer, Now));
+        _pendingChecks.Add(++_calls, (respond, Now));
         EnsureSweeps();
         return _calls;
     }
 
-    private void Answered(long call, TransactionError error)
+    private void CompleteCheck(long call, TransactionError error)
     {
-        _askedOthers.Remove(call);
-        if (_questions.Remove(call, out var question))
+        _remoteChecks.Remove(call);
+        if (_pendingChecks.Remove(call, out var request))
         {
-            question.Answer(error);
+            request.Respond(error);
         }
     }
 
@@ -159,21 +159,21 @@ internal sealed class TransactionsActor : CoordinatorsActor
     };
 
     /// <summary>Writes markers to local partitions. A local coordinator's markers for remote partitions are forwarded to their leaders.</summary>
-    private void OnTell(TellPartitions tell)
+    private void OnWriteMarkers(WriteMarkers markers)
     {
         var isOwn = Sender.Path.Parent.Equals(Self.Path);
-        foreach (var there in tell.Partitions.GroupBy(partition => isOwn ? LeaderOf(partition) : Node))
+        foreach (var byLeader in markers.Partitions.GroupBy(partition => isOwn ? LeaderOf(partition) : Node))
         {
-            if (there.Key == Node)
+            if (byLeader.Key == Node)
             {
-                foreach (var partition in there)
+                foreach (var partition in byLeader)
                 {
-                    TellHere(tell, partition);
+                    WriteMarkerLocally(markers, partition);
                 }
             }
-            else if (there.Key != NodeId.None)
+            else if (byLeader.Key != NodeId.None)
             {
-                _transport.Tell(new TellNode(there.Key, tell with { Partitions = [.. there] }));
+                _transport.Tell(new TellNode(byLeader.Key, markers with { Partitions = [.. byLeader] }));
             }
         }
     }
@@ -182,7 +182,7 @@ internal sealed class TransactionsActor : CoordinatorsActor
     private NodeId LeaderOf(TopicPartition partition) =>
         Metadata.Current.Topic(partition.Topic) is { } topic && partition.Partition < topic.Partitions.Length ? LeaderOf(topic, topic.Partitions[partition.Partition]) : Node;
 
-    private void TellHere(TellPartitions tell, TopicPartition partition)
+    private void WriteMarkerLocally(WriteMarkers markers, TopicPartition partition)
     {
         var id = new RequestId(++_calls, 0);
         if (Metadata.Current.Partition(partition) is null)
@@ -192,26 +192,26 @@ internal sealed class TransactionsActor : CoordinatorsActor
         }
         else if (partition.Topic == TopicNames.ConsumerOffsets)
         {
-            _groups.Tell(new EndGroupTransaction(id, partition.Partition, tell.ProducerId, tell.IsCommitted, tell.Marker));
+            _groups.Tell(new EndGroupTransaction(id, partition.Partition, markers.ProducerId, markers.IsCommitted, markers.Marker));
         }
         else if (_directory.FindLeader(partition) is { } leader)
         {
-            leader.Actor.Tell(new EndTransaction(id, tell.ProducerId, tell.Marker, LeaderEpoch.None), Self);
+            leader.Actor.Tell(new EndTransaction(id, markers.ProducerId, markers.Marker, LeaderEpoch.None), Self);
         }
         else
         {
             return;
         }
 
-        _told.Add(id.Call, (tell, partition, Sender, Now));
+        _pendingMarkers.Add(id.Call, (markers, partition, Sender, Now));
         EnsureSweeps();
     }
 
-    private void OnTold(long call, bool isDone)
+    private void OnMarkerResult(long call, bool isDone)
     {
-        if (_told.Remove(call, out var told) && isDone)
+        if (_pendingMarkers.Remove(call, out var pending) && isDone)
         {
-            told.Coordinator.Tell(new PartitionsTold(told.Tell.TransactionalId, told.Tell.Number, [told.Partition]));
+            pending.Coordinator.Tell(new MarkersWritten(pending.Tell.TransactionalId, pending.Tell.Number, [pending.Partition]));
         }
     }
 
@@ -225,31 +225,31 @@ internal sealed class TransactionsActor : CoordinatorsActor
 
     private void Sweep()
     {
-        foreach (var (call, _) in _questions.Where(question => Now - question.Value.Since > Patience).ToArray())
+        foreach (var (call, _) in _pendingChecks.Where(request => Now - request.Value.Since > RequestTimeout).ToArray())
         {
-            Answered(call, TransactionError.CoordinatorNotAvailable);
+            CompleteCheck(call, TransactionError.CoordinatorNotAvailable);
         }
 
-        foreach (var (call, (asked, question)) in _askedOthers.ToArray())
+        foreach (var (call, (target, request)) in _remoteChecks.ToArray())
         {
-            var coordinator = Topic is { } topic ? LeaderOf(topic, question.Transaction.TransactionalId) : NodeId.None;
+            var coordinator = Topic is { } topic ? LeaderOf(topic, request.Transaction.TransactionalId) : NodeId.None;
             if (coordinator == Node)
             {
-                _askedOthers.Remove(call);
-                CheckHere(question.Partition, question.Transaction, error => Answered(call, error));
+                _remoteChecks.Remove(call);
+                CheckHere(request.Partition, request.Transaction, error => CompleteCheck(call, error));
             }
-            else if (coordinator != asked && coordinator != NodeId.None)
+            else if (coordinator != target && coordinator != NodeId.None)
             {
-                AskOther(call, coordinator, question);
+                SendRemoteCheck(call, coordinator, request);
             }
         }
 
-        foreach (var (call, _) in _told.Where(told => Now - told.Value.Since > Patience).ToArray())
+        foreach (var (call, _) in _pendingMarkers.Where(pending => Now - pending.Value.Since > RequestTimeout).ToArray())
         {
-            _told.Remove(call);
+            _pendingMarkers.Remove(call);
         }
 
-        if (_questions.Count + _told.Count == 0)
+        if (_pendingChecks.Count + _pendingMarkers.Count == 0)
         {
             Timers.Cancel(nameof(SweepTick));
         }

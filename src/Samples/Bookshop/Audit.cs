@@ -13,30 +13,30 @@ namespace ActorBroker.Samples.Bookshop;
 internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Database database, string lake, Uri catalog, TextWriter output)
 {
     /// <summary>How long to wait for results that are still in flight.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ResultTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     /// <exception cref="ShopException">A result is still wrong after the timeout.</exception>
     public async Task RunAsync(CancellationToken ct)
     {
-        await SameAsync("orders in the log, each once", sold, async () => (await ReadAsync<Order>(Names.Orders, ct)).Select(record => record.Value), ct);
-        await SameAsync("sums of a country's minute", await SalesAsync(ct), async () =>
+        await ExpectAsync("orders in the log, each once", sold, async () => (await ReadAsync<Order>(Names.Orders, ct)).Select(record => record.Value), ct);
+        await ExpectAsync("sums of a country's minute", await SalesAsync(ct), async () =>
             (await ReadAsync<Sales>(Names.Sales, ct)).Select(record => record.Value).GroupBy(sum => (sum.Country, sum.Minute), (_, sums) => sums.Last()), ct);
 
         // The HTTP logins and the shipping service are at-least-once, so their results may have duplicates.
-        await SameAsync("fraud alarms", Ids(Customers.IsThief), async () => (await ReadAsync<Alarm>(Names.Alarms, ct)).Select(record => record.Value.Order).Distinct(), ct);
-        await SameAsync("parcels", Ids(order => !Shipping.HasNoAddress(order)), () => OrdersInAsync(Names.Parcels, ct), ct);
-        await SameAsync("dead letters", Ids(Shipping.HasNoAddress), () => OrdersInAsync(Names.DeadLetters, ct), ct);
+        await ExpectAsync("fraud alarms", Ids(Customers.IsThief), async () => (await ReadAsync<Alarm>(Names.Alarms, ct)).Select(record => record.Value.Order).Distinct(), ct);
+        await ExpectAsync("parcels", Ids(order => !Shipping.HasNoAddress(order)), () => OrdersInAsync(Names.Parcels, ct), ct);
+        await ExpectAsync("dead letters", Ids(Shipping.HasNoAddress), () => OrdersInAsync(Names.DeadLetters, ct), ct);
 
         var seas = Ids(order => order.Title.EndsWith(" Sea", StringComparison.Ordinal));
-        await SameAsync("rows of the search table", Ids(_ => true), () => FindAsync("(id, visit, title, country, total::numeric) IN (TABLE orders)", ct), ct);
-        await SameAsync("of them found by the word sea", seas, () => FindAsync("_search @@ 'sea'", ct), ct);
-        await SameAsync("orders in Parquet files", Ids(_ => true), () => LakeAsync(Names.Orders, "id", ct), ct);
-        await SameAsync("metrics in Parquet files", Ids(_ => true), () => LakeAsync(Names.Metrics, nameof(Metric.Order), ct), ct);
-        await SameAsync("rows in the Iceberg table", Ids(_ => true), async () => Enumerable.Range(1, await TableRowsAsync(ct)), ct);
+        await ExpectAsync("rows of the search table", Ids(_ => true), () => FindAsync("(id, visit, title, country, total::numeric) IN (TABLE orders)", ct), ct);
+        await ExpectAsync("of them found by the word sea", seas, () => FindAsync("_search @@ 'sea'", ct), ct);
+        await ExpectAsync("orders in Parquet files", Ids(_ => true), () => LakeAsync(Names.Orders, "id", ct), ct);
+        await ExpectAsync("metrics in Parquet files", Ids(_ => true), () => LakeAsync(Names.Metrics, nameof(Metric.Order), ct), ct);
+        await ExpectAsync("rows in the Iceberg table", Ids(_ => true), async () => Enumerable.Range(1, await TableRowsAsync(ct)), ct);
     }
 
-    private int[] Ids(Func<Order, bool> isMeant) => [.. sold.Where(isMeant).Select(order => order.Id)];
+    private int[] Ids(Func<Order, bool> predicate) => [.. sold.Where(predicate).Select(order => order.Id)];
 
     /// <summary>An order counts toward the minute of its record's timestamp.</summary>
     private async Task<IReadOnlyList<Sales>> SalesAsync(CancellationToken ct) => [.. (await ReadAsync<Order>(Names.Orders, ct)).GroupBy(
@@ -44,9 +44,9 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
         (of, records) => new Sales(of.Country, of.Minute, records.Sum(record => record.Value.Total)))];
 
     /// <summary>Waits until exactly the expected items are found, in any order.</summary>
-    private async Task SameAsync<T>(string what, IReadOnlyList<T> expected, Func<Task<IEnumerable<T>>> find, CancellationToken ct)
+    private async Task ExpectAsync<T>(string what, IReadOnlyList<T> expected, Func<Task<IEnumerable<T>>> find, CancellationToken ct)
     {
-        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(Pause, TimeProvider.System, ct))
+        for (var began = TimeProvider.System.GetTimestamp(); ; await Task.Delay(PollInterval, TimeProvider.System, ct))
         {
             T[] found = [.. await find()], missing = [.. expected.Except(found)];
             if (missing.Length == 0 && found.Length == expected.Count)
@@ -55,7 +55,7 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
                 return;
             }
 
-            if (TimeProvider.System.GetElapsedTime(began) > Patience)
+            if (TimeProvider.System.GetElapsedTime(began) > ResultTimeout)
             {
                 throw new ShopException($"WRONG: {found.Length} {what}, and there should be {expected.Count}. Missing: {string.Join(", ", missing.Take(10))}");
             }
@@ -82,7 +82,7 @@ internal sealed class Audit(IReadOnlyList<Order> sold, BrokerClient client, Data
     {
         try
         {
-            return await database.AskAsync($"SELECT array_agg(id::int) FROM search WHERE {condition}", [], ct) as int[] ?? [];
+            return await database.ExecuteAsync($"SELECT array_agg(id::int) FROM search WHERE {condition}", [], ct) as int[] ?? [];
         }
         catch (PostgresException refused) when (refused.SqlState == PostgresErrorCodes.UndefinedTable)
         {

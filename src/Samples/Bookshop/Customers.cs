@@ -24,7 +24,7 @@ internal sealed class Customers(Database database, IReadOnlyList<NodeProcess> no
     {
         var began = TimeProvider.System.GetTimestamp();
         await LogInAsync(order, ct);
-        await database.AskAsync("INSERT INTO orders VALUES ($1, $2, $3, $4, $5)", [order.Id, order.Visit, order.Title, order.Country, order.Total], ct);
+        await database.ExecuteAsync("INSERT INTO orders VALUES ($1, $2, $3, $4, $5)", [order.Id, order.Visit, order.Title, order.Country, order.Total], ct);
         var took = (int)TimeProvider.System.GetElapsedTime(began).TotalMilliseconds;
         await _metrics.SendAsync(new(Names.Metrics, order.Visit, new Metric("checkout.ms", order.Id, took)), ct);
     }
@@ -38,14 +38,14 @@ internal sealed class Customers(Database database, IReadOnlyList<NodeProcess> no
     /// <summary>Posts the login to any node. If a response is lost, the retry may store it twice.</summary>
     private async Task LogInAsync(Order order, CancellationToken ct)
     {
-        var login = new Login(IsThief(order) ? "Atlantis" : order.Country);
+        var visitorLogin = new Authentication(IsThief(order) ? "Atlantis" : order.Country);
         for (var post = 1; ; post++)
         {
             try
             {
-                var address = new Uri(nodes[(order.Id + post) % nodes.Count].Http, $"topics/{Names.Logins}?key={order.Visit}");
-                using var answer = await _web.PostAsJsonAsync(address, login, JsonSerializerOptions.Default, ct);
-                answer.EnsureSuccessStatusCode();
+                var address = new Uri(nodes[(order.Id + post) % nodes.Count].Http, $"topics/{Names.Authentications}?key={order.Visit}");
+                using var response = await _web.PostAsJsonAsync(address, visitorLogin, JsonSerializerOptions.Default, ct);
+                response.EnsureSuccessStatusCode();
                 return;
             }
             catch (HttpRequestException) when (post < PostsMax)

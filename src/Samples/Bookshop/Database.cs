@@ -24,11 +24,11 @@ internal sealed class Database(int port) : IAsyncDisposable
     {
         await RunAsync("initdb", "--no-sync", "--auth=trust", "--username=postgres", "--encoding=UTF8", "--locale=C");
         await RunAsync("pg_ctl", "start", "--log", LogFile, "-o", $"-p {port} -h 127.0.0.1 -c wal_level=logical -c unix_socket_directories=");
-        await AskAsync("CREATE TABLE orders (id int PRIMARY KEY, visit text, title text, country text, total numeric)", [], ct);
+        await ExecuteAsync("CREATE TABLE orders (id int PRIMARY KEY, visit text, title text, country text, total numeric)", [], ct);
     }
 
     /// <returns>The first value of the statement's result, if any.</returns>
-    public async Task<object?> AskAsync(string sql, object[] values, CancellationToken ct)
+    public async Task<object?> ExecuteAsync(string sql, object[] values, CancellationToken ct)
     {
         await using var connection = new NpgsqlConnection(Address);
         await connection.OpenAsync(ct);
@@ -60,12 +60,12 @@ internal sealed class Database(int port) : IAsyncDisposable
         string[] unprivileged = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] : [];    // the server refuses to be root
         string[] command = [.. unprivileged, Path.Combine(programs, program), "--pgdata", _folder, .. arguments];
         using var process = Process.Start(new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var said = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync();
         if (process.ExitCode != 0)
         {
             var logged = File.Exists(LogFile) ? await File.ReadAllTextAsync(LogFile) : "";    // the log is deleted with the folder
-            throw new ShopException($"PostgreSQL's {program} has failed. Is port {port} free, or is another shop open? {string.Concat(said)}{logged}");
+            throw new ShopException($"PostgreSQL's {program} has failed. Is port {port} free, or is another shop open? {string.Concat(output)}{logged}");
         }
     }
 }

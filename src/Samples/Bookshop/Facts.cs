@@ -13,7 +13,7 @@ public sealed record Order(
     [property: JsonPropertyName("total")] decimal Total);
 
 /// <summary>The event that the web site sends when a visit starts. The record's key is the visit.</summary>
-public sealed record Login(string Country);
+public sealed record Authentication(string Country);
 
 /// <summary>The running total of one country in one minute.</summary>
 public sealed record Sales(string Country, DateTimeOffset Minute, decimal Total);
@@ -28,7 +28,7 @@ public sealed record Metric(string Name, int Order, int Value);
 public static class Names
 {
     public const string Orders = "shop.public.orders";
-    public const string Logins = "logins";
+    public const string Authentications = "logins";
     public const string Metrics = "metrics";
     public const string Sales = "sales";
     public const string Alarms = "alarms";

@@ -33,10 +33,10 @@ internal static class Pipelines
     public static Topology FraudAlarm()
     {
         var topology = new Topology("fraud-alarm");
-        var logins = topology.Stream<string, Login>(Names.Logins);
+        var authentications = topology.Stream<string, Authentication>(Names.Authentications);
         return topology.Stream<string, Order>(Names.Orders)
             .KeyBy(order => order.Value.Visit, "by-visit")
-            .Join("orders-and-logins", logins, Within.Of(TimeSpan.FromMinutes(10)), (order, login) => (Order: order, Login: login))
+            .Join("orders-and-logins", authentications, Within.Of(TimeSpan.FromMinutes(10)), (order, authentication) => (Order: order, Login: authentication))
             .Where(both => both.Value.Order.Country != both.Value.Login.Country)
             .Select(both => new Alarm(both.Value.Order.Id, $"paid from {both.Value.Order.Country}, logged in from {both.Value.Login.Country}"))
             .To(Names.Alarms)

@@ -116,7 +116,7 @@ public sealed class Shop : IAsyncDisposable
             await Task.Delay(TimeSpan.FromMilliseconds(100), TimeProvider.System, ct);
         }
 
-        foreach (var topic in (string[])[Names.Orders, Names.Logins, Names.Metrics, Names.Sales, Names.Alarms, Names.Parcels])
+        foreach (var topic in (string[])[Names.Orders, Names.Authentications, Names.Metrics, Names.Sales, Names.Alarms, Names.Parcels])
         {
             var settings = topic == Names.Orders ? Pipelines.TableSettings() : null;
             await Client.Admin.EnsureTopicAsync(new NewTopic(topic, Partitions, ReplicationFactor: 3, settings), ct);

@@ -51,7 +51,7 @@ return 0;
 void Book(string order)
 {
     var attempt = attempts[order] = attempts.GetValueOrDefault(order) + 1;
-    var isThere = order == "apples" || (order == "figs" && attempt >= 3);
-    Console.WriteLine($"{TimeProvider.System.GetElapsedTime(began).TotalSeconds,5:0.0} s  {order}, attempt {attempt}: {(isThere ? "booked" : "not in stock")}");
-    if (!isThere) throw new InvalidOperationException($"no {order} in stock");
+    var isInStock = order == "apples" || (order == "figs" && attempt >= 3);
+    Console.WriteLine($"{TimeProvider.System.GetElapsedTime(began).TotalSeconds,5:0.0} s  {order}, attempt {attempt}: {(isInStock ? "booked" : "not in stock")}");
+    if (!isInStock) throw new InvalidOperationException($"no {order} in stock");
 }

@@ -8,9 +8,9 @@ public static class FraudAlarm
     public static Topology Build()
     {
         var topology = new Topology("fraud-alarm");
-        var logins = topology.Stream<string, Login>("logins");
+        var authentications = topology.Stream<string, Authentication>("logins");
         return topology.Stream<string, Payment>("payments")
-            .Join("payments-and-logins", logins, Within.Of(TimeSpan.FromMinutes(10)), (payment, login) => (Payment: payment, Login: login))
+            .Join("payments-and-logins", authentications, Within.Of(TimeSpan.FromMinutes(10)), (payment, authentication) => (Payment: payment, Login: authentication))
             .Where(both => both.Value.Payment.Country != both.Value.Login.Country)
             .Select(both => new Alarm(both.Key, both.Value.Payment.Amount, $"paid in {both.Value.Payment.Country}, logged in from {both.Value.Login.Country}"))
             .To("alarms")
@@ -20,15 +20,15 @@ public static class FraudAlarm
     internal static IEnumerable<(string Topic, string Key, object Value)> Events(Random random)
     {
         var (owner, home) = ($"owner-{random.Next(50)}", "Iceland");
-        yield return ("logins", owner, new Login(home));
+        yield return ("logins", owner, new Authentication(home));
         yield return ("payments", owner, new Payment(random.Next(20) == 0 ? "Chile" : home, random.Next(1, 500)));
     }
 }
 
 /// <summary>The record's key is the owner of an account.</summary>
-public sealed record Login(string Country);
+public sealed record Authentication(string Country);
 
-/// <inheritdoc cref="Login"/>
+/// <inheritdoc cref="Authentication"/>
 public sealed record Payment(string Country, decimal Amount);
 
 /// <summary>A suspicious payment that needs manual review.</summary>

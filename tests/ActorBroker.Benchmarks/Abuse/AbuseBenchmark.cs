@@ -6,21 +6,21 @@ namespace ActorBroker.Benchmarks.Abuse;
 
 /// <summary>Measures how misbehaving clients affect a well-behaved producer and consumer on the same node. Each kind of client runs in a separate process.</summary>
 /// <remarks>All processes share one machine. As a control, the same clients first load a second node, which shows the cost of sharing the machine. The rest is interference within the node.</remarks>
-internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe probe, double part, CancellationToken end)
+internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe probe, double secondsFactor, CancellationToken end)
 {
     /// <summary>The allowed ratio of the p99 to its idle value.</summary>
     private const double RatioMax = 2;
 
     /// <summary>The allowed ratio of the p99 to its value in the control run. Meeting either limit is enough.</summary>
-    private const double RatioBesideMax = 1.25;
+    private const double ControlRatioMax = 1.25;
 
-    private static readonly TimeSpan BesideMax = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ControlTimeMax = TimeSpan.FromSeconds(20);
     private const long OrdinaryMax = 200;
 
     /// <summary>An idle node, both memory budgets, one large request and 5,000 connections: 70 + 128 + 100 + 100 MB.</summary>
     private const long PeakMax = 400;
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(8);
-    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan BaselineTime = TimeSpan.FromSeconds(10);
 
     /// <summary>Excludes the startup, JIT compilation and connecting of the client process, which also take CPU.</summary>
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(8);
@@ -74,7 +74,7 @@ internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe prob
         ];
         foreach (var (kind, what, seconds, moreMax) in abuses.Where(abuse => only is null || abuse.Kind == only))
         {
-            await AbuseAsync(kind, what, TimeSpan.FromSeconds(seconds * part), moreMax);
+            await AbuseAsync(kind, what, TimeSpan.FromSeconds(seconds * secondsFactor), moreMax);
         }
 
         Console.WriteLine();
@@ -88,17 +88,17 @@ internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe prob
     private async Task AbuseAsync(string kind, string what, TimeSpan time, long moreMax)
     {
         probe.Take();
-        await Pause.ForAsync(Quiet, end);
+        await Pause.ForAsync(BaselineTime, end);
         var idle = probe.Take();
-        var (beside, _, _) = await RunAsync(kind, other, time < BesideMax ? time : BesideMax);
+        var (control, _, _) = await RunAsync(kind, other, time < ControlTimeMax ? time : ControlTimeMax);
         var before = node.ResidentMegabytes;
         var (abused, report, peak) = await RunAsync(kind, node, time);
         var after = node.ResidentMegabytes;
         var (acks, whole) = (abused.Acks / idle.Acks, abused.EndToEnd / idle.EndToEnd);
         Row($"""
-            | {what} ({report}) | {Ms(idle.Acks)}, {Ms(beside.Acks)}, {Ms(abused.Acks)} | {acks:N2} | {Ms(idle.EndToEnd)}, {Ms(beside.EndToEnd)}, {Ms(abused.EndToEnd)} | {whole:N2} | {before}, {peak}, {after} |
+            | {what} ({report}) | {Ms(idle.Acks)}, {Ms(control.Acks)}, {Ms(abused.Acks)} | {acks:N2} | {Ms(idle.EndToEnd)}, {Ms(control.EndToEnd)}, {Ms(abused.EndToEnd)} | {whole:N2} | {before}, {peak}, {after} |
             """);
-        if (abused.Count == 0 || IsTooMuch(idle.Acks, beside.Acks, abused.Acks) || IsTooMuch(idle.EndToEnd, beside.EndToEnd, abused.EndToEnd))
+        if (abused.Count == 0 || IsTooMuch(idle.Acks, control.Acks, abused.Acks) || IsTooMuch(idle.EndToEnd, control.EndToEnd, abused.EndToEnd))
         {
             _missed.Add($"{what}: p99 is {Math.Max(acks, whole):N2} times its idle value, above {RatioMax:N0}, and it is not that when another node is abused");
         }
@@ -109,7 +109,7 @@ internal sealed class AbuseBenchmark(AbuseNode node, AbuseNode other, Probe prob
         }
     }
 
-    private static bool IsTooMuch(double idle, double beside, double abused) => abused > RatioMax * idle && abused > RatioBesideMax * beside;
+    private static bool IsTooMuch(double idle, double control, double abused) => abused > RatioMax * idle && abused > ControlRatioMax * control;
 
     /// <summary>Runs one kind of misbehaving client against a node.</summary>
     /// <returns>The probe's latencies, the client's report, and the probed node's peak memory.</returns>

@@ -84,8 +84,8 @@ internal sealed class AbuseNode : IDisposable
         new Random(1).NextBytes(value);
         for (var number = 0; number < FeedPartitions * BatchesPerPartition; number++)
         {
-            var answer = await client.AskAsync<ProduceResponse>(Produce(Feed, number % FeedPartitions, value), end);
-            Require(answer.Responses[0].PartitionResponses[0].ErrorCode);
+            var response = await client.AskAsync<ProduceResponse>(Produce(Feed, number % FeedPartitions, value), end);
+            Require(response.Responses[0].PartitionResponses[0].ErrorCode);
         }
     }
 

@@ -19,7 +19,7 @@ internal static class AbusePeer
     private const int SlowConnections = 200;
     private const int ChurnPerSecond = 1_000;
     private const int ChurnTick = 20;
-    private const int EverythingThereIs = int.MaxValue;
+    private const int UnlimitedBytes = int.MaxValue;
     private const string Begun = "begun";
 
     /// <summary>Real clients would run on other machines, so their CPU use must not count against the node. Their report shows that they still generate the full load.</summary>
@@ -155,15 +155,15 @@ internal static class AbusePeer
         Console.WriteLine(Begun);
         using var client = await KafkaClient.ConnectAsync(port, end);
         var started = Stopwatch.GetTimestamp();
-        var (answers, largest) = (0, 0);
+        var (responses, largest) = (0, 0);
         while (Stopwatch.GetElapsedTime(started) < time)
         {
             largest = Math.Max(largest, (await client.ExchangeAsync(frame, end)).Length);
-            answers++;
+            responses++;
             await Pause.ForAsync(TimeSpan.FromMilliseconds(100), end);
         }
 
-        return $"{answers} answers of up to {largest >> 20} MB";
+        return $"{responses} answers of up to {largest >> 20} MB";
     }
 
     private static async Task<FetchRequest> EverythingAsync(int port, CancellationToken end)
@@ -173,7 +173,7 @@ internal static class AbusePeer
         {
             MaxWaitMs = 500,
             MinBytes = 1,
-            MaxBytes = EverythingThereIs,
+            MaxBytes = UnlimitedBytes,
             SessionEpoch = -1,
             Topics =
             [
@@ -187,7 +187,7 @@ internal static class AbusePeer
                         {
                             Partition = number,
                             FetchOffset = 0,
-                            PartitionMaxBytes = EverythingThereIs,
+                            PartitionMaxBytes = UnlimitedBytes,
                             CurrentLeaderEpoch = -1,
                         }),
                     ],

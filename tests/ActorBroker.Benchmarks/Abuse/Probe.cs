@@ -12,7 +12,7 @@ internal sealed class Probe : IAsyncDisposable
     private const int RecordBytes = 1000;
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(5);
 
-    private readonly CancellationTokenSource _enough;
+    private readonly CancellationTokenSource _stop;
     private readonly int _port;
     private readonly Lock _lock = new();
     private Latencies _acks = new(1000);
@@ -20,7 +20,7 @@ internal sealed class Probe : IAsyncDisposable
     private int _count;
     private Task _running = Task.CompletedTask;
 
-    private Probe(int port, CancellationToken end) => (_port, _enough) = (port, CancellationTokenSource.CreateLinkedTokenSource(end));
+    private Probe(int port, CancellationToken end) => (_port, _stop) = (port, CancellationTokenSource.CreateLinkedTokenSource(end));
 
     public static async Task<Probe> StartAsync(int port, CancellationToken end)
     {
@@ -43,7 +43,7 @@ internal sealed class Probe : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _enough.CancelAsync();
+        await _stop.CancelAsync();
         try
         {
             await _running;
@@ -53,21 +53,21 @@ internal sealed class Probe : IAsyncDisposable
             // A normal shutdown.
         }
 
-        _enough.Dispose();
+        _stop.Dispose();
     }
 
     private async Task ProduceAsync()
     {
-        using var client = await KafkaClient.ConnectAsync(_port, _enough.Token);
+        using var client = await KafkaClient.ConnectAsync(_port, _stop.Token);
         using var timer = new PeriodicTimer(Period);
         var value = new byte[RecordBytes];
-        while (await timer.WaitForNextTickAsync(_enough.Token))
+        while (await timer.WaitForNextTickAsync(_stop.Token))
         {
             var started = Stopwatch.GetTimestamp();
             BitConverter.TryWriteBytes(value, started);
             var frame = KafkaClient.Frame(AbuseNode.Produce(Topic, 0, value));
-            var answer = KafkaClient.Decode<ProduceResponse>(Kafka.ApiKey.Produce, await client.ExchangeAsync(frame, _enough.Token));
-            AbuseNode.Require(answer.Responses[0].PartitionResponses[0].ErrorCode);
+            var response = KafkaClient.Decode<ProduceResponse>(Kafka.ApiKey.Produce, await client.ExchangeAsync(frame, _stop.Token));
+            AbuseNode.Require(response.Responses[0].PartitionResponses[0].ErrorCode);
             lock (_lock)
             {
                 _acks.Add(Stopwatch.GetElapsedTime(started));
@@ -78,8 +78,8 @@ internal sealed class Probe : IAsyncDisposable
 
     private async Task ConsumeAsync()
     {
-        using var client = await KafkaClient.ConnectAsync(_port, _enough.Token);
-        var id = (await client.AskAsync<MetadataResponse>(NodeFleet.AboutTopic(Topic), _enough.Token)).Topics[0].TopicId;
+        using var client = await KafkaClient.ConnectAsync(_port, _stop.Token);
+        var id = (await client.AskAsync<MetadataResponse>(NodeFleet.AboutTopic(Topic), _stop.Token)).Topics[0].TopicId;
         var wanted = new FetchRequest.FetchPartition { Partition = 0, FetchOffset = 0, PartitionMaxBytes = 1 << 20, CurrentLeaderEpoch = -1 };
         var request = new FetchRequest
         {
@@ -91,9 +91,9 @@ internal sealed class Probe : IAsyncDisposable
         };
         while (true)
         {
-            var answer = await client.AskAsync<FetchResponse>(request, _enough.Token);
-            AbuseNode.Require(answer.Responses[0].Partitions[0].ErrorCode);
-            if (answer.Responses[0].Partitions[0].Records is { Length: > 0 } records)
+            var response = await client.AskAsync<FetchResponse>(request, _stop.Token);
+            AbuseNode.Require(response.Responses[0].Partitions[0].ErrorCode);
+            if (response.Responses[0].Partitions[0].Records is { Length: > 0 } records)
             {
                 wanted.FetchOffset = Measure(records.Span, wanted.FetchOffset);
             }

@@ -55,7 +55,7 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
         starts.Sort();
         _table.Add($"three nodes from their start to the first topic, median of {Starts}", "< 5 s", Seconds(starts[Starts / 2]));
         await CreateManyAsync(trio, end);
-        await AskForAllAsync(trio, end);
+        await FullMetadataAsync(trio, end);
         await IdleAsync(trio, end);
         await KillLeaderAsync(trio, end);
         await LeaveAsync(trio, end);
@@ -73,21 +73,21 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
     {
         var started = Stopwatch.GetTimestamp();
         await trio.CreateTopicAsync(1, Topic, partitions, end);
-        var answered = Stopwatch.GetElapsedTime(started);
+        var responded = Stopwatch.GetElapsedTime(started);
         await trio.OnlineAsync(1, Topic, partitions, end);
-        _table.Add($"create {partitions:N0} partitions, until all have a leader (answered after {Seconds(answered)})", "< 30 s", Seconds(Stopwatch.GetElapsedTime(started)));
+        _table.Add($"create {partitions:N0} partitions, until all have a leader (answered after {Seconds(responded)})", "< 30 s", Seconds(Stopwatch.GetElapsedTime(started)));
     }
 
-    private async Task AskForAllAsync(NodeFleet trio, CancellationToken end)
+    private async Task FullMetadataAsync(NodeFleet trio, CancellationToken end)
     {
         using var client = await KafkaClient.ConnectAsync(trio.KafkaPort(1), end);
-        var question = KafkaClient.Frame(NodeFleet.AboutTopic(null));
+        var request = KafkaClient.Frame(NodeFleet.AboutTopic(null));
         var times = new Latencies(Requests);
         var bytes = 0;
         for (var round = 0; round < WarmUp + Requests; round++)
         {
             var started = Stopwatch.GetTimestamp();
-            bytes = (await client.ExchangeAsync(question, end)).Length;
+            bytes = (await client.ExchangeAsync(request, end)).Length;
             if (round >= WarmUp)
             {
                 times.Add(Stopwatch.GetElapsedTime(started));
@@ -134,25 +134,25 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
         var leaving = trio.Other(metadata.ControllerId);
         var staying = trio.Other(leaving);
         int[] held = [.. metadata.Topics[0].Partitions.Where(partition => partition.LeaderId == leaving).Select(partition => partition.PartitionIndex).Order()];
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(end);
-        var leaders = new LeaderCache(trio.KafkaPort(staying), Topic, enough.Token);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(end);
+        var leaders = new LeaderCache(trio.KafkaPort(staying), Topic, stop.Token);
         LeaveProbe[] probes = [.. Enumerable.Range(0, Probes).Select(number => new LeaveProbe(Topic, held[held.Length * number / Probes], leaders))];
-        var running = Task.WhenAll(probes.Select(probe => probe.RunAsync(enough.Token)));
+        var running = Task.WhenAll(probes.Select(probe => probe.RunAsync(stop.Token)));
         await Pause.ForAsync(Undisturbed, end);    // the producers connect and warm up
-        var quiet = Stopwatch.GetTimestamp();
+        var baseline = Stopwatch.GetTimestamp();
         await Pause.ForAsync(Undisturbed, end);
-        var lateness = Lateness.MeasureAsync(enough.Token);
+        var lateness = Lateness.MeasureAsync(stop.Token);
         var left = Stopwatch.GetTimestamp();
         await trio[leaving].TerminateAsync(end);
         var gone = Stopwatch.GetTimestamp();
         var offline = await trio.OfflineAsync(staying, Topic, partitions, end);
         await Pause.ForAsync(Afterwards, end);
-        await enough.CancelAsync();
+        await stop.CancelAsync();
         await running;
         _table.Add($"a node with {held.Length:N0} partitions leaves; {offline:N0} offline afterwards", "", Seconds(Stopwatch.GetElapsedTime(left, gone)));
-        _table.Add($"longest wait of {Probes} producers while nothing moves", "", Spread(probes, probe => probe.Longest(quiet, left)));
+        _table.Add($"longest wait of {Probes} producers while nothing moves", "", Spread(probes, probe => probe.Longest(baseline, left)));
         _table.Add($"longest wait of {Probes} producers while it leaves", "< 200 ms", Spread(probes, probe => probe.Longest(left, long.MaxValue)));
-        _table.Add("the same, only waits with a new leader", "< 200 ms", Spread(probes, probe => probe.LongestMove(left)));
+        _table.Add("the same, only waits with a new leader", "< 200 ms", Spread(probes, probe => probe.LongestLeaderChange(left)));
         _table.Add("longest time that the machine kept this program from running meanwhile", "", $"{(await lateness).Percentile(1) / 1000:N0} ms");
         PrintGaps(probes, left);
     }
@@ -172,7 +172,7 @@ internal sealed class ClusterBenchmark(int partitions, string[] settings, string
     {
         foreach (var probe in probes)
         {
-            var gap = probe.LongestMove(left);
+            var gap = probe.LongestLeaderChange(left);
             Console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
                 $"  {Topic}-{probe.Partition}: {gap.Length.TotalMilliseconds:N0} ms, {Stopwatch.GetElapsedTime(left, gap.Began).TotalSeconds:N1} s after the signal; refused after {Part(gap.Began, gap.Refused)}, new leader known after {Part(gap.Began, gap.Found)}"));

@@ -7,9 +7,9 @@ namespace ActorBroker.Benchmarks.Cluster;
 internal sealed class LeaderCache(int port, string topic, CancellationToken end)
 {
     private readonly Lock _lock = new();
-    private readonly byte[] _question = KafkaClient.Frame(NodeFleet.AboutTopic(topic));
+    private readonly byte[] _request = KafkaClient.Frame(NodeFleet.AboutTopic(topic));
     private KafkaClient? _client;
-    private Task<MetadataResponse>? _asking;
+    private Task<MetadataResponse>? _inFlight;
     private Task<MetadataResponse>? _next;
 
     /// <summary>Finds a partition's leader, with a request that is sent after this call.</summary>
@@ -25,30 +25,30 @@ internal sealed class LeaderCache(int port, string topic, CancellationToken end)
     {
         lock (_lock)
         {
-            if (_asking is null or { IsCompleted: true })
+            if (_inFlight is null or { IsCompleted: true })
             {
-                return _asking = _next is { IsCompleted: false } ? _next : AskAsync();
+                return _inFlight = _next is { IsCompleted: false } ? _next : RequestAsync();
             }
 
             // The request in flight may predate the leader change, so wait for the next one.
-            return _next is null or { IsCompleted: true } ? _next = AskAfterAsync(_asking) : _next;
+            return _next is null or { IsCompleted: true } ? _next = RequestAfterAsync(_inFlight) : _next;
         }
     }
 
-    private async Task<MetadataResponse> AskAfterAsync(Task earlier)
+    private async Task<MetadataResponse> RequestAfterAsync(Task earlier)
     {
         await earlier;
-        return await AskAsync();
+        return await RequestAsync();
     }
 
-    private async Task<MetadataResponse> AskAsync()
+    private async Task<MetadataResponse> RequestAsync()
     {
         while (true)
         {
             try
             {
                 _client ??= await KafkaClient.ConnectAsync(port, end);
-                return KafkaClient.Decode<MetadataResponse>(Kafka.ApiKey.Metadata, await _client.ExchangeAsync(_question, end));
+                return KafkaClient.Decode<MetadataResponse>(Kafka.ApiKey.Metadata, await _client.ExchangeAsync(_request, end));
             }
             catch (Exception cause) when (cause is IOException or SocketException)
             {

@@ -27,7 +27,7 @@ internal sealed class LeaveProbe(string topic, int partition, LeaderCache leader
     public Gap Longest(long from, long to) => _gaps.Where(gap => gap.Ended > from && gap.Ended <= to).MaxBy(gap => gap.Length);
 
     /// <summary>The longest wait that included a leader change.</summary>
-    public Gap LongestMove(long from) => _gaps.Where(gap => gap.Ended > from && gap.Refused != 0).MaxBy(gap => gap.Length);
+    public Gap LongestLeaderChange(long from) => _gaps.Where(gap => gap.Ended > from && gap.Refused != 0).MaxBy(gap => gap.Length);
 
     public async Task RunAsync(CancellationToken end)
     {
@@ -88,8 +88,8 @@ internal sealed class LeaveProbe(string topic, int partition, LeaderCache leader
         try
         {
             client ??= await KafkaClient.ConnectAsync(port, end);
-            var answer = KafkaClient.Decode<ProduceResponse>(ApiKey.Produce, await client.ExchangeAsync(_request, end));
-            return (client, answer.Responses[0].PartitionResponses[0].ErrorCode == 0);
+            var response = KafkaClient.Decode<ProduceResponse>(ApiKey.Produce, await client.ExchangeAsync(_request, end));
+            return (client, response.Responses[0].PartitionResponses[0].ErrorCode == 0);
         }
         catch (Exception cause) when (cause is IOException or SocketException)
         {

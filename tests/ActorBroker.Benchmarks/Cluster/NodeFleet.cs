@@ -104,8 +104,8 @@ internal sealed class NodeFleet : IDisposable
         var request = new CreateTopicsRequest { Topics = [topic], TimeoutMs = 30_000 };
         while (true)
         {
-            var answer = await KafkaClient.AskOnceAsync<CreateTopicsResponse>(KafkaPort(id), request, end);
-            if ((ErrorCode)answer.Topics[0].ErrorCode is ErrorCode.None or ErrorCode.TopicAlreadyExists)
+            var response = await KafkaClient.AskOnceAsync<CreateTopicsResponse>(KafkaPort(id), request, end);
+            if ((ErrorCode)response.Topics[0].ErrorCode is ErrorCode.None or ErrorCode.TopicAlreadyExists)
             {
                 return;
             }

@@ -15,7 +15,7 @@ internal sealed class PostgresBenchmark(NpgsqlDataSource database, BrokerClient 
 {
     private const string Table = "actorbroker_benchmark";
     private static readonly TopicPartition Partition = new($"benchmark.public.{Table}", 0);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(10);
     private readonly ConnectorCatalog _catalog = new(client);
 
     /// <param name="address">The connection string of a database with <c>wal_level = logical</c>.</param>
@@ -41,7 +41,7 @@ internal sealed class PostgresBenchmark(NpgsqlDataSource database, BrokerClient 
 
     private static async Task UntilAsync(Func<Task<bool>> isOver)
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(WaitTimeout);
         using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while (await poll.WaitForNextTickAsync(limit.Token))
         {

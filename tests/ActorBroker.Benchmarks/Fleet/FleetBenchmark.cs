@@ -21,7 +21,7 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Failover = TimeSpan.FromSeconds(2);
     /// <summary>The timeout of the admin client. The producers and the consumer use the client's defaults.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan AdminTimeout = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(500);
 
     private readonly ResultTable _table = new();
@@ -70,7 +70,7 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
             actorbroker.client.contact-points = [{{string.Join(", ", contacts.Select(contact => $"\"{contact}\""))}}]
             """));
         var client = BrokerClient.Get(system);
-        using var admin = new BrokerAdmin(new AdminOptions(contacts) { RequestTimeout = Patience });
+        using var admin = new BrokerAdmin(new AdminOptions(contacts) { RequestTimeout = AdminTimeout });
         await CreateTopicsAsync(fleet, admin, end);
         await Pause.ForAsync(Rest, end);
         var idle = await fleet.CpuAsync(IdleTime, end);
@@ -83,12 +83,12 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
         {
             var load = new PacedWriter(producer, "load", plan.Partitions / 2, plan.Megabytes * 1e6 / (RecordBytes * RunRecords), RunRecords, RecordBytes);
             var probe = new PacedWriter(prober, "probe", plan.Partitions / 2, ProbesPerSecond, runRecords: 1, RecordBytes);
-            using var enough = CancellationTokenSource.CreateLinkedTokenSource(end);
-            var writing = Task.WhenAll(Task.Run(() => load.RunAsync(enough.Token), end), Task.Run(() => probe.RunAsync(enough.Token), end));
-            var follower = new Follower(client, probe);
-            var following = Task.Run(() => follower.RunAsync(enough.Token), end);
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(end);
+            var writing = Task.WhenAll(Task.Run(() => load.RunAsync(stop.Token), end), Task.Run(() => probe.RunAsync(stop.Token), end));
+            var follower = new VerifyingConsumer(client, probe);
+            var following = Task.Run(() => follower.RunAsync(stop.Token), end);
             await DisturbAsync(fleet, admin, [load, probe], end);
-            await enough.CancelAsync();
+            await stop.CancelAsync();
             await writing;
             await following;
             _table.Add("memory of each node now", "", string.Join(", ", fleet.Ids.Select(id => $"{fleet[id].ResidentBytes / 1e6:N0}")) + " MB");
@@ -188,7 +188,7 @@ internal sealed class FleetBenchmark(FleetBenchmark.Plan plan)
         Console.WriteLine(_phases[^1]);
     }
 
-    private async Task<bool> CheckAsync(BrokerClient client, PacedWriter[] writers, Follower follower, CancellationToken end)
+    private async Task<bool> CheckAsync(BrokerClient client, PacedWriter[] writers, VerifyingConsumer follower, CancellationToken end)
     {
         var isGood = true;
         foreach (var writer in writers)

@@ -10,13 +10,13 @@ namespace ActorBroker.Benchmarks.Fleet;
 internal sealed class PacedWriter(Producer<byte[], byte[]> producer, string topic, int partitions, double runsPerSecond, int runRecords, int recordBytes)
 {
     /// <summary>The maximum number of runs in flight.</summary>
-    private const int UnansweredMax = 500;
+    private const int InFlightMax = 500;
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(5);
 
     private readonly Lock _lock = new();
     private readonly long[] _written = new long[partitions];
     private readonly HashSet<(int Partition, long Number)> _failed = [];
-    private readonly List<(long At, TimeSpan Waited)> _answers = [];
+    private readonly List<(long At, TimeSpan Waited)> _completedRuns = [];
 
     public string Topic => topic;
 
@@ -41,7 +41,7 @@ internal sealed class PacedWriter(Producer<byte[], byte[]> producer, string topi
         lock (_lock)
         {
             var waits = new Latencies(capacity: 1000);
-            foreach (var (at, waited) in _answers)
+            foreach (var (at, waited) in _completedRuns)
             {
                 if (at >= from && at < to)
                 {
@@ -54,23 +54,23 @@ internal sealed class PacedWriter(Producer<byte[], byte[]> producer, string topi
     }
 
     /// <summary>Produces until cancelled, and then waits for all acknowledgements.</summary>
-    public async Task RunAsync(CancellationToken enough)
+    public async Task RunAsync(CancellationToken stop)
     {
-        using var room = new SemaphoreSlim(UnansweredMax);
+        using var room = new SemaphoreSlim(InFlightMax);
         using var pace = new PeriodicTimer(Pace);
         var started = Stopwatch.GetTimestamp();
         var runs = 0L;
-        while (!enough.IsCancellationRequested)
+        while (!stop.IsCancellationRequested)
         {
             await pace.WaitForNextTickAsync(CancellationToken.None);
-            for (var due = Stopwatch.GetElapsedTime(started).TotalSeconds * runsPerSecond; runs < due && !enough.IsCancellationRequested; runs++)
+            for (var due = Stopwatch.GetElapsedTime(started).TotalSeconds * runsPerSecond; runs < due && !stop.IsCancellationRequested; runs++)
             {
                 await room.WaitAsync(CancellationToken.None);
                 _ = WriteAsync((int)(runs % partitions), room);
             }
         }
 
-        for (var answered = 0; answered < UnansweredMax; answered++)
+        for (var completed = 0; completed < InFlightMax; completed++)
         {
             await room.WaitAsync(CancellationToken.None);
         }
@@ -102,7 +102,7 @@ internal sealed class PacedWriter(Producer<byte[], byte[]> producer, string topi
 
         lock (_lock)
         {
-            _answers.Add((Stopwatch.GetTimestamp(), Stopwatch.GetElapsedTime(sent)));
+            _completedRuns.Add((Stopwatch.GetTimestamp(), Stopwatch.GetElapsedTime(sent)));
         }
 
         room.Release();

@@ -13,14 +13,14 @@ internal sealed class GroupReader(int port, string group, PartitionLedger ledger
     /// <summary>The number of acknowledged commits.</summary>
     public int Commits { get; private set; }
 
-    protected override async Task TalkAsync(KafkaClient client, CancellationToken end)
+    protected override async Task RunSessionAsync(KafkaClient client, CancellationToken end)
     {
         var coordinator = await client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { CoordinatorKeys = [group] }, end);
-        Answers.Demand(coordinator.Coordinators[0].ErrorCode, $"FindCoordinator for {group}");
+        ResponseErrors.RequireSuccess(coordinator.Coordinators[0].ErrorCode, $"FindCoordinator for {group}");
         var committed = await CommittedAsync(client, end);
         if (committed < _acknowledged || committed > _wanted)
         {
-            throw new PromiseBrokenException($"{group}, {ledger.Partition}: {_acknowledged} was committed, {_wanted} at most was sent, and the group is at {committed}");
+            throw new GuaranteeViolatedException($"{group}, {ledger.Partition}: {_acknowledged} was committed, {_wanted} at most was sent, and the group is at {committed}");
         }
 
         var stream = new RecordStream(ledger, Math.Max(committed, 0));
@@ -44,10 +44,10 @@ internal sealed class GroupReader(int port, string group, PartitionLedger ledger
         {
             Groups = [new() { GroupId = group, Topics = [new() { Name = ledger.Partition.Topic, PartitionIndexes = [ledger.Partition.Partition] }] }],
         };
-        var answer = (await client.AskAsync<OffsetFetchResponse>(request, end)).Groups[0];
-        Answers.Demand(answer.ErrorCode, $"{group}: OffsetFetch");
-        var found = answer.Topics[0].Partitions[0];
-        Answers.Demand(found.ErrorCode, $"{group}: OffsetFetch in {ledger.Partition}");
+        var response = (await client.AskAsync<OffsetFetchResponse>(request, end)).Groups[0];
+        ResponseErrors.RequireSuccess(response.ErrorCode, $"{group}: OffsetFetch");
+        var found = response.Topics[0].Partitions[0];
+        ResponseErrors.RequireSuccess(found.ErrorCode, $"{group}: OffsetFetch in {ledger.Partition}");
         return found.CommittedOffset;
     }
 
@@ -60,8 +60,8 @@ internal sealed class GroupReader(int port, string group, PartitionLedger ledger
             GenerationIdOrMemberEpoch = -1,
             Topics = [new() { Name = ledger.Partition.Topic, Partitions = [new() { PartitionIndex = ledger.Partition.Partition, CommittedOffset = offset }] }],
         };
-        var answer = await client.AskAsync<OffsetCommitResponse>(request, end);
-        Answers.Demand(answer.Topics[0].Partitions[0].ErrorCode, $"{group}: a commit for {ledger.Partition}");
+        var response = await client.AskAsync<OffsetCommitResponse>(request, end);
+        ResponseErrors.RequireSuccess(response.Topics[0].Partitions[0].ErrorCode, $"{group}: a commit for {ledger.Partition}");
         _acknowledged = offset;
         Commits++;
     }

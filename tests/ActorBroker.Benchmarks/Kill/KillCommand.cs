@@ -22,7 +22,7 @@ internal static class KillCommand
             folder.Delete(recursive: true);
             return 130;
         }
-        catch (PromiseBrokenException broken)
+        catch (GuaranteeViolatedException broken)
         {
             Console.Error.WriteLine($"BROKEN: {broken.Message}");
             Console.Error.WriteLine($"again: kill {plan}; the node's data and log are kept in {folder.FullName}");

@@ -20,17 +20,17 @@ internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) 
     private int _kills;
     private long _compared;
 
-    /// <exception cref="PromiseBrokenException">The broker violated the guarantee that the message names.</exception>
+    /// <exception cref="GuaranteeViolatedException">The broker violated the guarantee that the message names.</exception>
     public async Task RunAsync(CancellationToken end)
     {
         await StartAsync(end);
         await Load.CreateTopicsAsync(_port, end);
         var load = new Load(_port, plan.Seed);
-        using var enough = CancellationTokenSource.CreateLinkedTokenSource(end);
-        var running = load.RunAsync(enough.Token);
-        var killing = KillAsync(load, enough.Token);
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(end);
+        var running = load.RunAsync(stop.Token);
+        var killing = KillAsync(load, stop.Token);
         await Task.WhenAny(running, killing);
-        await enough.CancelAsync();
+        await stop.CancelAsync();
         await Task.WhenAll(running, killing);
         await CompareAsync(load, end);
         await StopAsync(end);
@@ -99,11 +99,11 @@ internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) 
         }
         catch (TimeoutException)
         {
-            throw new PromiseBrokenException(Text($"after kill {_kills} the node does not serve within {plan.StartMax.TotalSeconds:N0} s"));
+            throw new GuaranteeViolatedException(Text($"after kill {_kills} the node does not serve within {plan.StartMax.TotalSeconds:N0} s"));
         }
         catch (InvalidOperationException ended)
         {
-            throw new PromiseBrokenException(Text($"after kill {_kills} the node does not start: {ended.Message}"));
+            throw new GuaranteeViolatedException(Text($"after kill {_kills} the node does not start: {ended.Message}"));
         }
 
         var took = Stopwatch.GetElapsedTime(started);
@@ -134,7 +134,7 @@ internal sealed class KillSoak(KillPlan plan, string folder, TextWriter output) 
                 failedAt ??= Stopwatch.GetTimestamp();
                 if (Stopwatch.GetElapsedTime(failedAt.Value) > plan.StartMax)
                 {
-                    throw new PromiseBrokenException(Text($"after kill {_kills} the logs could not be read for {plan.StartMax.TotalSeconds:N0} s: {cause.Message}"));
+                    throw new GuaranteeViolatedException(Text($"after kill {_kills} the logs could not be read for {plan.StartMax.TotalSeconds:N0} s: {cause.Message}"));
                 }
 
                 await Pause.ForAsync(plan.ServedMin, end);

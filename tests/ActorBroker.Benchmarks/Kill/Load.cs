@@ -21,11 +21,11 @@ internal sealed class Load
     public Load(int port, int seed)
     {
         (_port, _seed) = (port, seed);
-        var shared = Add("orders", 0, LoadShape.Small, LoadShape.Small, LoadShape.Careless);
-        var mixed = Add("orders", 1, LoadShape.Careless, LoadShape.Large);
-        Add("events", 0, LoadShape.Large, LoadShape.LargeCareless);
-        Add("events", 1, LoadShape.LargeCareless, LoadShape.Small);
-        var trimmed = Add("trimmed", 0, LoadShape.Small, LoadShape.Careless);
+        var shared = Add("orders", 0, LoadShape.Small, LoadShape.Small, LoadShape.NonIdempotent);
+        var mixed = Add("orders", 1, LoadShape.NonIdempotent, LoadShape.Large);
+        Add("events", 0, LoadShape.Large, LoadShape.LargeNonIdempotent);
+        Add("events", 1, LoadShape.LargeNonIdempotent, LoadShape.Small);
+        var trimmed = Add("trimmed", 0, LoadShape.Small, LoadShape.NonIdempotent);
         Add("kept", 0, LoadShape.Slow, LoadShape.Slow);
         _workers.AddRange([new GroupReader(port, "billing", shared), new GroupReader(port, "shipping", mixed)]);
         _workers.Add(new RecordsDeleter(port, trimmed, seed));
@@ -48,7 +48,7 @@ internal sealed class Load
         };
         foreach (var topic in (await client.AskAsync<CreateTopicsResponse>(request, end)).Topics)
         {
-            Answers.Demand(topic.ErrorCode, $"the creation of topic {topic.Name}");
+            ResponseErrors.RequireSuccess(topic.ErrorCode, $"the creation of topic {topic.Name}");
         }
     }
 

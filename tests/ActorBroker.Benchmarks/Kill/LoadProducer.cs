@@ -13,14 +13,14 @@ internal sealed class LoadProducer(int port, int number, PartitionLedger ledger,
     private const int BatchesPerId = 2_000;
 
     private readonly Random _random = new(seed);
-    private readonly Queue<Sent> _unanswered = new();
+    private readonly Queue<Sent> _inFlight = new();
     private long _nextNumber;
     private long _producerId = -1;
     private short _epoch = -1;
     private int _sequence;
     private int _batches;
 
-    protected override async Task TalkAsync(KafkaClient client, CancellationToken end)
+    protected override async Task RunSessionAsync(KafkaClient client, CancellationToken end)
     {
         if (shape.IsIdempotent)
         {
@@ -28,12 +28,12 @@ internal sealed class LoadProducer(int port, int number, PartitionLedger ledger,
         }
         else
         {
-            _unanswered.Clear();    // their outcome is unknown, and a retry could duplicate them
+            _inFlight.Clear();    // their outcome is unknown, and a retry could duplicate them
         }
 
         while (!end.IsCancellationRequested)
         {
-            if (shape.IsIdempotent && _unanswered.Count == 0 && (_producerId < 0 || _batches >= BatchesPerId))
+            if (shape.IsIdempotent && _inFlight.Count == 0 && (_producerId < 0 || _batches >= BatchesPerId))
             {
                 await TakeIdAsync(client, end);
             }
@@ -42,11 +42,11 @@ internal sealed class LoadProducer(int port, int number, PartitionLedger ledger,
             if (!mayChangeId)
             {
                 var sent = Next();
-                _unanswered.Enqueue(sent);
+                _inFlight.Enqueue(sent);
                 await client.SendAsync(sent.Frame, end);
             }
 
-            while (_unanswered.Count >= shape.Depth || (mayChangeId && _unanswered.Count > 0))
+            while (_inFlight.Count >= shape.Depth || (mayChangeId && _inFlight.Count > 0))
             {
                 await ReceiveAsync(client, end);
             }
@@ -54,7 +54,7 @@ internal sealed class LoadProducer(int port, int number, PartitionLedger ledger,
             await PauseAsync(shape.Pause, end);
         }
 
-        while (_unanswered.Count > 0)
+        while (_inFlight.Count > 0)
         {
             await ReceiveAsync(client, CancellationToken.None);
         }
@@ -62,12 +62,12 @@ internal sealed class LoadProducer(int port, int number, PartitionLedger ledger,
 
     private async Task RepeatAsync(KafkaClient client, CancellationToken end)
     {
-        foreach (var sent in _unanswered)
+        foreach (var sent in _inFlight)
         {
             await client.SendAsync(sent.Frame, end);
         }
 
-        while (_unanswered.Count > 0)
+        while (_inFlight.Count > 0)
         {
             await ReceiveAsync(client, end);
         }
@@ -75,14 +75,14 @@ internal sealed class LoadProducer(int port, int number, PartitionLedger ledger,
 
     private async Task TakeIdAsync(KafkaClient client, CancellationToken end)
     {
-        var answer = await client.AskAsync<InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = 60_000 }, end);
-        Answers.Demand(answer.ErrorCode, "InitProducerId");
-        if (!givenIds.TryAdd(answer.ProducerId, number))
+        var response = await client.AskAsync<InitProducerIdResponse>(new InitProducerIdRequest { TransactionalId = null, TransactionTimeoutMs = 60_000 }, end);
+        ResponseErrors.RequireSuccess(response.ErrorCode, "InitProducerId");
+        if (!givenIds.TryAdd(response.ProducerId, number))
         {
-            throw new PromiseBrokenException($"producer id {answer.ProducerId} was given to producer {givenIds[answer.ProducerId]}, and then to producer {number}");
+            throw new GuaranteeViolatedException($"producer id {response.ProducerId} was given to producer {givenIds[response.ProducerId]}, and then to producer {number}");
         }
 
-        (_producerId, _epoch, _sequence, _batches) = (answer.ProducerId, answer.ProducerEpoch, 0, 0);
+        (_producerId, _epoch, _sequence, _batches) = (response.ProducerId, response.ProducerEpoch, 0, 0);
     }
 
     private Sent Next()
@@ -114,16 +114,16 @@ internal sealed class LoadProducer(int port, int number, PartitionLedger ledger,
     /// <summary>Receives the oldest response. An idempotent producer keeps an unacknowledged batch for a retry.</summary>
     private async Task ReceiveAsync(KafkaClient client, CancellationToken end)
     {
-        var answer = KafkaClient.Decode<ProduceResponse>(ApiKey.Produce, await client.ReceiveAsync(end)).Responses[0].PartitionResponses[0];
-        if (shape.IsIdempotent || !Answers.IsPassing(answer.ErrorCode))
+        var response = KafkaClient.Decode<ProduceResponse>(ApiKey.Produce, await client.ReceiveAsync(end)).Responses[0].PartitionResponses[0];
+        if (shape.IsIdempotent || !ResponseErrors.IsTransient(response.ErrorCode))
         {
-            Answers.Demand(answer.ErrorCode, $"{ledger.Partition}: a batch of producer {number}");
+            ResponseErrors.RequireSuccess(response.ErrorCode, $"{ledger.Partition}: a batch of producer {number}");
         }
 
-        var sent = _unanswered.Dequeue();
-        if (answer.ErrorCode == 0)
+        var sent = _inFlight.Dequeue();
+        if (response.ErrorCode == 0)
         {
-            ledger.NoteAcknowledged(answer.BaseOffset, sent.Records);
+            ledger.NoteAcknowledged(response.BaseOffset, sent.Records);
         }
     }
 

@@ -5,7 +5,7 @@ namespace ActorBroker.Benchmarks.Kill;
 internal static class LogCheck
 {
     /// <returns>The number of records in the log.</returns>
-    /// <exception cref="PromiseBrokenException">A record that was acknowledged or read is missing or has changed.</exception>
+    /// <exception cref="GuaranteeViolatedException">A record that was acknowledged or read is missing or has changed.</exception>
     public static async Task<long> RunAsync(KafkaClient client, PartitionLedger ledger, CancellationToken end)
     {
         var known = ledger.End;
@@ -23,7 +23,7 @@ internal static class LogCheck
 
             if (found.HighWatermark < known)
             {
-                throw new PromiseBrokenException($"{ledger.Partition}: what was acknowledged or read reached {known}, and the log ends at {found.HighWatermark}");
+                throw new GuaranteeViolatedException($"{ledger.Partition}: what was acknowledged or read reached {known}, and the log ends at {found.HighWatermark}");
             }
 
             stream.Take(found.Records is { } records ? records.Span : default);
@@ -34,7 +34,7 @@ internal static class LogCheck
 
             if (found.Records is not { Length: > 0 })
             {
-                throw new PromiseBrokenException($"{ledger.Partition}: nothing is read at {stream.Next}, and the log ends at {found.HighWatermark}");
+                throw new GuaranteeViolatedException($"{ledger.Partition}: nothing is read at {stream.Next}, and the log ends at {found.HighWatermark}");
             }
         }
     }

@@ -7,7 +7,7 @@ internal sealed class LogReader(int port, PartitionLedger ledger) : Worker(port)
     private const int WaitMs = 500;
     private readonly RecordStream _stream = new(ledger, from: 0);
 
-    protected override async Task TalkAsync(KafkaClient client, CancellationToken end)
+    protected override async Task RunSessionAsync(KafkaClient client, CancellationToken end)
     {
         while (!end.IsCancellationRequested)
         {

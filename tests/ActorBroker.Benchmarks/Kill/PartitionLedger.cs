@@ -90,12 +90,12 @@ internal sealed class PartitionLedger(TopicPartition partition)
         {
             if (start < before)
             {
-                throw new PromiseBrokenException($"{Partition}: the log began at {before}, and begins at {start} now");
+                throw new GuaranteeViolatedException($"{Partition}: the log began at {before}, and begins at {start} now");
             }
 
             if (!IsTrimmed && start > _startMax)
             {
-                throw new PromiseBrokenException($"{Partition}: the log begins at {start}, but no deletion was requested from {_startMax} on");
+                throw new GuaranteeViolatedException($"{Partition}: the log begins at {start}, but no deletion was requested from {_startMax} on");
             }
 
             _start = Math.Max(_start, start);
@@ -106,12 +106,12 @@ internal sealed class PartitionLedger(TopicPartition partition)
     {
         if (_records.TryGetValue(offset, out var known) && known != record)
         {
-            throw new PromiseBrokenException($"{Partition}: at offset {offset} was {known}, and now {record} {how} there");
+            throw new GuaranteeViolatedException($"{Partition}: at offset {offset} was {known}, and now {record} {how} there");
         }
 
         if (_offsets.TryGetValue(record, out var place) && place != offset)
         {
-            throw new PromiseBrokenException($"{Partition}: {record} is at offset {place}, and {how} at {offset}, too");
+            throw new GuaranteeViolatedException($"{Partition}: {record} is at offset {place}, and {how} at {offset}, too");
         }
 
         _records[offset] = record;

@@ -15,7 +15,7 @@ internal sealed class RecordStream(PartitionLedger ledger, long from)
     /// <summary>Continues at the log start, because the next records were deleted.</summary>
     public void SkipTo(long start)
     {
-        Demand(start > Next, $"offset {Next} is out of range, and the log begins at {start}: records that a consumer has seen were lost from its end");
+        Require(start > Next, $"offset {Next} is out of range, and the log begins at {start}: records that a consumer has seen were lost from its end");
         (_from, Next) = (start, start);
     }
 
@@ -35,31 +35,31 @@ internal sealed class RecordStream(PartitionLedger ledger, long from)
                 }
             }
 
-            Demand(records.Error == BatchError.None, $"the batch at {batches.Current.BaseOffset} cannot be read: {records.Error}");
+            Require(records.Error == BatchError.None, $"the batch at {batches.Current.BaseOffset} cannot be read: {records.Error}");
         }
 
-        Demand(batches.Error == BatchError.None, $"what follows {Next} is no batch: {batches.Error}");
+        Require(batches.Error == BatchError.None, $"what follows {Next} is no batch: {batches.Error}");
     }
 
     private void Take(Record record)
     {
         var offset = record.Offset.Value;
         var id = RecordId.Of(record.Value.Span) ?? throw Broken($"no producer sent the record at offset {offset}");
-        Demand(offset == Next, $"offset {offset} came where {Next} must follow");
+        Require(offset == Next, $"offset {offset} came where {Next} must follow");
         var last = _lastOf.GetValueOrDefault(id.Producer, -1);
-        Demand(id.Number > last, $"{id}, at {offset}, comes after record {last} of that producer");
+        Require(id.Number > last, $"{id}, at {offset}, comes after record {last} of that producer");
         _lastOf[id.Producer] = id.Number;
         Next = offset + 1;
         ledger.NoteRead(offset, id);
     }
 
-    private void Demand(bool isSo, string otherwise)
+    private void Require(bool condition, string otherwise)
     {
-        if (!isSo)
+        if (!condition)
         {
             throw Broken(otherwise);
         }
     }
 
-    private PromiseBrokenException Broken(string how) => new($"{ledger.Partition}: {how}");
+    private GuaranteeViolatedException Broken(string how) => new($"{ledger.Partition}: {how}");
 }

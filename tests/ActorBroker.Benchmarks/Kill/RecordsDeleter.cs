@@ -9,7 +9,7 @@ internal sealed class RecordsDeleter(int port, PartitionLedger ledger, int seed)
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(150);
     private readonly Random _random = new(seed);
 
-    protected override async Task TalkAsync(KafkaClient client, CancellationToken end)
+    protected override async Task RunSessionAsync(KafkaClient client, CancellationToken end)
     {
         while (!end.IsCancellationRequested)
         {
@@ -23,9 +23,9 @@ internal sealed class RecordsDeleter(int port, PartitionLedger ledger, int seed)
                     TimeoutMs = 30_000,
                     Topics = [new() { Name = ledger.Partition.Topic, Partitions = [new() { PartitionIndex = ledger.Partition.Partition, Offset = before }] }],
                 };
-                var answer = (await client.AskAsync<DeleteRecordsResponse>(request, end)).Topics[0].Partitions[0];
-                Answers.Demand(answer.ErrorCode, $"{ledger.Partition}: a deletion before {before}");
-                ledger.NoteStart(answer.LowWatermark, known);
+                var response = (await client.AskAsync<DeleteRecordsResponse>(request, end)).Topics[0].Partitions[0];
+                ResponseErrors.RequireSuccess(response.ErrorCode, $"{ledger.Partition}: a deletion before {before}");
+                ledger.NoteStart(response.LowWatermark, known);
             }
 
             await PauseAsync(Interval, end);

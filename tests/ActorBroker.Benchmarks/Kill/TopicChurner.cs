@@ -18,7 +18,7 @@ internal sealed class TopicChurner(int port, int number, string name, int seed) 
     /// <summary>The number of acknowledged creations.</summary>
     public int Created { get; private set; }
 
-    protected override async Task TalkAsync(KafkaClient client, CancellationToken end)
+    protected override async Task RunSessionAsync(KafkaClient client, CancellationToken end)
     {
         await CompareAsync(client, end);
         while (!end.IsCancellationRequested)
@@ -42,15 +42,15 @@ internal sealed class TopicChurner(int port, int number, string name, int seed) 
     /// <summary>Checks that the topic's existence matches the last acknowledged request. After a request without a response, either state is valid.</summary>
     private async Task CompareAsync(KafkaClient client, CancellationToken end)
     {
-        var answer = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = name }], AllowAutoTopicCreation = false }, end);
-        var isThere = (ErrorCode)answer.Topics[0].ErrorCode != ErrorCode.UnknownTopicOrPartition;
-        if (_exists is { } expected && expected != isThere)
+        var response = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = name }], AllowAutoTopicCreation = false }, end);
+        var exists = (ErrorCode)response.Topics[0].ErrorCode != ErrorCode.UnknownTopicOrPartition;
+        if (_exists is { } expected && expected != exists)
         {
-            throw new PromiseBrokenException($"topic {name} was {(expected ? "created" : "deleted")}, and that was acknowledged; now it is {(isThere ? "there" : "not there")}");
+            throw new GuaranteeViolatedException($"topic {name} was {(expected ? "created" : "deleted")}, and that was acknowledged; now it is {(exists ? "there" : "not there")}");
         }
 
-        _exists = isThere;
-        _ledger = isThere ? _ledger ?? NewLedger() : null;
+        _exists = exists;
+        _ledger = exists ? _ledger ?? NewLedger() : null;
     }
 
     private PartitionLedger NewLedger() => new(new TopicPartition(name, 0));
@@ -59,22 +59,22 @@ internal sealed class TopicChurner(int port, int number, string name, int seed) 
     {
         _exists = null;
         var request = new CreateTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = name, NumPartitions = _random.Next(1, PartitionsMax), ReplicationFactor = 1 }] };
-        var answer = await client.AskAsync<CreateTopicsResponse>(request, end);
-        Answers.Demand(answer.Topics[0].ErrorCode, $"the creation of topic {name}");
+        var response = await client.AskAsync<CreateTopicsResponse>(request, end);
+        ResponseErrors.RequireSuccess(response.Topics[0].ErrorCode, $"the creation of topic {name}");
         (_exists, _ledger) = (true, NewLedger());
         Created++;
         var found = await client.FetchAsync(_ledger.Partition, from: 0, waitMs: 0, end);
         if (found is not { HighWatermark: 0 })
         {
-            throw new PromiseBrokenException($"topic {name} was created, and its log ends at {found?.HighWatermark}");
+            throw new GuaranteeViolatedException($"topic {name} was created, and its log ends at {found?.HighWatermark}");
         }
     }
 
     private async Task DeleteAsync(KafkaClient client, CancellationToken end)
     {
         _exists = null;
-        var answer = await client.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = name }] }, end);
-        Answers.Demand(answer.Responses[0].ErrorCode, $"the deletion of topic {name}");
+        var response = await client.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TimeoutMs = 30_000, Topics = [new() { Name = name }] }, end);
+        ResponseErrors.RequireSuccess(response.Responses[0].ErrorCode, $"the deletion of topic {name}");
         (_exists, _ledger) = (false, null);
     }
 
@@ -89,8 +89,8 @@ internal sealed class TopicChurner(int port, int number, string name, int seed) 
             TimeoutMs = 30_000,
             TopicData = [new() { Name = name, PartitionData = [new() { Index = 0, Records = batch.ToArray() }] }],
         };
-        var answer = (await client.AskAsync<ProduceResponse>(request, end)).Responses[0].PartitionResponses[0];
-        Answers.Demand(answer.ErrorCode, $"a batch for {name}");
-        _ledger!.NoteAcknowledged(answer.BaseOffset, [id]);
+        var response = (await client.AskAsync<ProduceResponse>(request, end)).Responses[0].PartitionResponses[0];
+        ResponseErrors.RequireSuccess(response.ErrorCode, $"a batch for {name}");
+        _ledger!.NoteAcknowledged(response.BaseOffset, [id]);
     }
 }

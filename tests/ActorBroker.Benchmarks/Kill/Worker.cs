@@ -6,10 +6,10 @@ namespace ActorBroker.Benchmarks.Kill;
 /// <summary>A client that reconnects whenever its connection breaks.</summary>
 internal abstract class Worker(int port)
 {
-    private static readonly TimeSpan BeforeNext = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan ReconnectBackoff = TimeSpan.FromMilliseconds(10);
 
     /// <summary>Runs until cancelled.</summary>
-    /// <exception cref="PromiseBrokenException">The broker violated a guarantee.</exception>
+    /// <exception cref="GuaranteeViolatedException">The broker violated a guarantee.</exception>
     public async Task RunAsync(CancellationToken end)
     {
         while (!end.IsCancellationRequested)
@@ -17,11 +17,11 @@ internal abstract class Worker(int port)
             try
             {
                 using var client = await KafkaClient.ConnectAsync(port, end);
-                await TalkAsync(client, end);
+                await RunSessionAsync(client, end);
             }
             catch (Exception cause) when (cause is IOException or SocketException)
             {
-                await PauseAsync(BeforeNext, end);
+                await PauseAsync(ReconnectBackoff, end);
             }
             catch (OperationCanceledException) when (end.IsCancellationRequested)
             {
@@ -31,7 +31,7 @@ internal abstract class Worker(int port)
     }
 
     /// <summary>Works over one connection, until it breaks.</summary>
-    protected abstract Task TalkAsync(KafkaClient client, CancellationToken end);
+    protected abstract Task RunSessionAsync(KafkaClient client, CancellationToken end);
 
     protected static async Task PauseAsync(TimeSpan time, CancellationToken end)
     {

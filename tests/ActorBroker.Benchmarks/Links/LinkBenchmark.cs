@@ -43,10 +43,10 @@ internal static class LinkBenchmark
     private static async Task<(double Rate, double Processor)> AppendAsync(int bytes)
     {
         var arrived = Channel.CreateUnbounded<int>();
-        await using var nodes = new LinkedNodes(mail =>
+        await using var nodes = new LinkedNodes(envelope =>
         {
-            arrived.Writer.TryWrite(mail.Records!.Length);
-            mail.Records.Dispose();
+            arrived.Writer.TryWrite(envelope.Records!.Length);
+            envelope.Records.Dispose();
         });
         var records = new SharedBytes(new byte[bytes]);
         var (offset, ahead, counted, began, used) = (0L, 0L, 0L, 0L, TimeSpan.Zero);
@@ -54,7 +54,7 @@ internal static class LinkBenchmark
         {
             for (; ahead < BytesAhead; ahead += bytes)
             {
-                nodes.Link.Tell(new ReplicaMail(LinkedNodes.TopicId, 0, 0, Request(offset++), records.Lease(0, bytes)), ActorRefs.NoSender);
+                nodes.Link.Tell(new ReplicaEnvelope(LinkedNodes.TopicId, 0, 0, Request(offset++), records.Lease(0, bytes)), ActorRefs.NoSender);
             }
 
             await arrived.Reader.WaitToReadAsync();
@@ -78,8 +78,8 @@ internal static class LinkBenchmark
     {
         var came = Channel.CreateUnbounded<long>();
         await using var back = new LinkedNodes(_ => came.Writer.TryWrite(Stopwatch.GetTimestamp()));
-        await using var there = new LinkedNodes(mail => back.Link.Tell(mail, ActorRefs.NoSender));
-        var vote = new ReplicaMail(LinkedNodes.TopicId, 0, 0, new VoteResponse(new ReplicaId(LinkedNodes.Sender), new ReplicaId(LinkedNodes.Receiver), 1, 1, false, true), null);
+        await using var there = new LinkedNodes(envelope => back.Link.Tell(envelope, ActorRefs.NoSender));
+        var vote = new ReplicaEnvelope(LinkedNodes.TopicId, 0, 0, new VoteResponse(new ReplicaId(LinkedNodes.Sender), new ReplicaId(LinkedNodes.Receiver), 1, 1, false, true), null);
         var times = new TimeSpan[RoundTrips];
         var used = TimeSpan.Zero;
         for (var i = -RoundTrips; i < RoundTrips; i++)

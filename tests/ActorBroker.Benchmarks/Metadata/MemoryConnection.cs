@@ -7,7 +7,7 @@ namespace ActorBroker.Benchmarks.Metadata;
 internal sealed class MemoryConnection : IClientConnection
 {
     private readonly Channel<byte[]> _requests = Channel.CreateUnbounded<byte[]>();
-    private readonly Channel<long> _answers = Channel.CreateUnbounded<long>();
+    private readonly Channel<long> _responses = Channel.CreateUnbounded<long>();
 
     public string Client => "bench";
 
@@ -19,7 +19,7 @@ internal sealed class MemoryConnection : IClientConnection
     public async Task<long> AskAsync(byte[] frame)
     {
         await _requests.Writer.WriteAsync(frame);
-        return await _answers.Reader.ReadAsync();
+        return await _responses.Reader.ReadAsync();
     }
 
     public string? Loss => null;
@@ -39,7 +39,7 @@ internal sealed class MemoryConnection : IClientConnection
 
     public async ValueTask<bool> SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments)
     {
-        await _answers.Writer.WriteAsync(segments.Sum(segment => (long)segment.Length));
+        await _responses.Writer.WriteAsync(segments.Sum(segment => (long)segment.Length));
         return true;
     }
 

@@ -8,7 +8,7 @@ namespace ActorBroker.Benchmarks.Native;
 /// <summary>librdkafka produces to one node process, or to three with three replicas. Each run creates and deletes its topic.</summary>
 internal static class RdkafkaBenchmark
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(20);
 
     private static readonly Load[] OneNode =
     [
@@ -36,12 +36,12 @@ internal static class RdkafkaBenchmark
             return 1;
         }
 
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(RunTimeout);
         if (three)
         {
             using var trio = new NodeFleet(3, [], logs: null);
-            await trio.StartAsync(patience.Token);
-            await MeasureAsync(rdkafka, [trio[1], trio[2], trio[3]], trio.KafkaPort(1), ThreeNodes, runs, patience.Token);
+            await trio.StartAsync(timeout.Token);
+            await MeasureAsync(rdkafka, [trio[1], trio[2], trio[3]], trio.KafkaPort(1), ThreeNodes, runs, timeout.Token);
             return 0;
         }
 
@@ -51,9 +51,9 @@ internal static class RdkafkaBenchmark
             var port = FreePorts.Take();
             string[] arguments = ["--data", Path.Combine(folder.FullName, "data"), "--kafka-port", $"{port}", "--akka-port", "0", "--http-port", "-1"];
             using var node = new NodeProcess(arguments, Path.Combine(folder.FullName, "node.log"));
-            await node.Ready.WaitAsync(patience.Token);
-            await MeasureAsync(rdkafka, [node], port, OneNode, runs, patience.Token);
-            await MeasureSinglesAsync(rdkafka, port, runs, patience.Token);
+            await node.Ready.WaitAsync(timeout.Token);
+            await MeasureAsync(rdkafka, [node], port, OneNode, runs, timeout.Token);
+            await MeasureSinglesAsync(rdkafka, port, runs, timeout.Token);
             return 0;
         }
         finally
@@ -72,18 +72,18 @@ internal static class RdkafkaBenchmark
         {
             foreach (var load in loads)
             {
-                var figures = await RunOnceAsync(rdkafka, nodes, port, load, end);
+                var results = await RunOnceAsync(rdkafka, nodes, port, load, end);
                 if (run > 0)
                 {
-                    measured[load].Add(figures);
+                    measured[load].Add(results);
                 }
             }
         }
 
         Console.WriteLine($"{runs} runs: median (least to most)");
-        foreach (var (load, figures) in measured)
+        foreach (var (load, results) in measured)
         {
-            Print(load, figures);
+            Print(load, results);
         }
 
         Console.WriteLine($"  resident now: {string.Join(", ", nodes.Select(node => $"{node.ResidentBytes / 1_000_000} MB"))}");
@@ -119,11 +119,11 @@ internal static class RdkafkaBenchmark
             $"  10,000 single records a second, acknowledged after: p50 {counted[counted.Length / 2][0]:N2} ms, p99 {counted[counted.Length / 2][1]:N2} ({counted[0][1]:N2} to {counted[^1][1]:N2}) ms"));
     }
 
-    private static void Print(Load load, List<(double Seconds, double Cpu)> figures)
+    private static void Print(Load load, List<(double Seconds, double Cpu)> results)
     {
-        double[] records = [.. figures.Select(figure => load.Count / figure.Seconds / 1e6).Order()];
+        double[] records = [.. results.Select(result => load.Count / result.Seconds / 1e6).Order()];
         double[] megabytes = [.. records.Select(rate => rate * load.Bytes)];
-        double[] cpu = [.. figures.Select(figure => figure.Cpu / ((double)load.Count * load.Bytes / 1e9)).Order()];
+        double[] cpu = [.. results.Select(result => result.Cpu / ((double)load.Count * load.Bytes / 1e9)).Order()];
         var median = records.Length / 2;
         Console.WriteLine(string.Create(
             CultureInfo.InvariantCulture,

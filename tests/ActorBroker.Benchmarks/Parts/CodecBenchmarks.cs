@@ -59,10 +59,10 @@ public class CodecBenchmarks
     public object? DecodeFetch() => Decode(_fetch);
 
     [Benchmark]
-    public int EncodeProduceAnswer() => Encode(ApiKey.Produce, ProduceVersion, _written);
+    public int EncodeProduceResponse() => Encode(ApiKey.Produce, ProduceVersion, _written);
 
     [Benchmark]
-    public int EncodeFetchAnswer() => Encode(ApiKey.Fetch, FetchVersion, _read);
+    public int EncodeFetchResponse() => Encode(ApiKey.Fetch, FetchVersion, _read);
 
     private static byte[] FrameOf(short version, IRequest request)
     {
@@ -77,10 +77,10 @@ public class CodecBenchmarks
         return RequestHeader.TryRead(ref reader, out var header) ? RequestDecoder.Decode(header, ref reader) : null;
     }
 
-    private int Encode(ApiKey key, short version, IResponse answer)
+    private int Encode(ApiKey key, short version, IResponse response)
     {
         _writer.Reset();
-        ResponseEncoder.Encode(_writer, key, version, correlationId: 7, answer);
+        ResponseEncoder.Encode(_writer, key, version, correlationId: 7, response);
         return _writer.Segments.Count;
     }
 }

@@ -22,7 +22,7 @@ internal sealed class ScaleBenchmark(NodeFleet nodes, int partitions, int filled
 
     /// <summary>The metadata leader. It is not killed, so every metadata election is caused by load.</summary>
     private int _survivor;
-    private double? _quietP99;
+    private double? _baselineP99;
 
     public static async Task<int> RunAsync(string[] args)
     {
@@ -45,7 +45,7 @@ internal sealed class ScaleBenchmark(NodeFleet nodes, int partitions, int filled
         _survivor = quorum.Leader.Value;
         await IdleAsync("before the partitions exist");
         await StepAsync("warm-up", "", () => Pause.ForAsync(TimeSpan.FromSeconds(3), end));
-        _quietP99 = await StepAsync("no other load", "", () => Pause.ForAsync(TimeSpan.FromSeconds(3), end));
+        _baselineP99 = await StepAsync("no other load", "", () => Pause.ForAsync(TimeSpan.FromSeconds(3), end));
         await StepAsync($"create {partitions:N0} partitions, until the last takes a record", "3 s for 10,000", CreateAsync);
         await StepAsync($"a record in {filled:N0} of them", "", FillAsync);
         await StepAsync("until all are passivated", "", () => UntilAsync(() => Task.FromResult(nodes.Ids.All(HasFewFiles))));
@@ -90,7 +90,7 @@ internal sealed class ScaleBenchmark(NodeFleet nodes, int partitions, int filled
         var latencies = new Latencies(0);
         producers.SelectMany(producer => producer.AcknowledgedSince(began)).ToList().ForEach(latencies.Add);
         var p99 = latencies.Percentile(0.99) / 1000;
-        var ratio = _quietP99 is { } quiet ? $" ({p99 / quiet:0.0} times)" : "";
+        var ratio = _baselineP99 is { } baseline ? $" ({p99 / baseline:0.0} times)" : "";
         _results.Add(what, goal, $"{took.TotalSeconds:0.0} s, {cpu.TotalSeconds:0.0} CPU s on one node; "
             + $"bystander p99 {p99:0.0} ms{ratio}, longest wait {latencies.Percentile(1) / 1e6:0.00} s");
         return p99;

@@ -15,7 +15,7 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
     private const int PartitionsPerTopic = 1000;
     private const int FilesOfNode = 400;
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(10);
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorbroker-bench-");
     private readonly int _akkaPort = FreePorts.Take();
@@ -26,7 +26,7 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
     {
         var options = args.Chunk(2).Where(pair => pair.Length == 2).ToLookup(pair => pair[0], pair => pair[1]);
         var partitions = int.Parse(options["--partitions"].LastOrDefault("20000"), CultureInfo.InvariantCulture);
-        using var end = new CancellationTokenSource(Patience);
+        using var end = new CancellationTokenSource(RunTimeout);
         using var benchmark = new PartitionsBenchmark(partitions, ["broker.partition.idle-timeout=10s", .. options["--set"]]);
         Console.WriteLine($"| {partitions:N0} partitions on one node | time | resident | open files |");
         Console.WriteLine("| --- | --- | --- | --- |");
@@ -50,7 +50,7 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
         await RestartAsync("never used", end);
         var used = await TimeAsync(() => ProduceAsync(partitions, end));
         Row($"a record for each, {partitions / used.TotalSeconds:N0} /s", used);
-        Row("until all are passivated", await TimeAsync(() => AsleepAsync(end)));
+        Row("until all are passivated", await TimeAsync(() => AwaitPassivationAsync(end)));
         await Pause.ForAsync(Rest, end);
         Row($"idle for {Rest.TotalSeconds} s", null);
         await RestartAsync("used", end);
@@ -58,14 +58,14 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
 
         await _node!.KillAsync(end);
         Row("started again after a crash", await StartAsync(end));
-        Row("until all are passivated", await TimeAsync(() => AsleepAsync(end)));
+        Row("until all are passivated", await TimeAsync(() => AwaitPassivationAsync(end)));
         await Pause.ForAsync(Rest, end);
         Row($"idle for {Rest.TotalSeconds} s", null);
     }
 
     private async Task RestartAsync(string what, CancellationToken end)
     {
-        Row($"stopped, {what}", await TimeAsync(() => _node!.TerminateAsync(end)), isOver: true);
+        Row($"stopped, {what}", await TimeAsync(() => _node!.TerminateAsync(end)), isStopped: true);
         var started = Stopwatch.GetTimestamp();
         await StartAsync(end);
         await ProduceAsync(1, end);
@@ -111,8 +111,8 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
                 TimeoutMs = 60_000,
                 TopicData = [new() { Name = TopicOf(first), PartitionData = [.. numbers.Select(number => new ProduceRequest.PartitionProduceData { Index = number, Records = records })] }],
             };
-            var answer = await client.AskAsync<ProduceResponse>(request, end);
-            foreach (var partition in answer.Responses[0].PartitionResponses)
+            var response = await client.AskAsync<ProduceResponse>(request, end);
+            foreach (var partition in response.Responses[0].PartitionResponses)
             {
                 Expect(partition.ErrorCode);
             }
@@ -120,7 +120,7 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
     }
 
     /// <summary>Waits for passivation by counting open files: an active partition has at least one.</summary>
-    private async Task AsleepAsync(CancellationToken end)
+    private async Task AwaitPassivationAsync(CancellationToken end)
     {
         while (_node!.OpenFiles > FilesOfNode)
         {
@@ -128,14 +128,14 @@ internal sealed class PartitionsBenchmark(int partitions, string[] settings) : I
         }
     }
 
-    private void Row(string what, TimeSpan? time, bool isOver = false)
+    private void Row(string what, TimeSpan? time, bool isStopped = false)
     {
         var culture = CultureInfo.InvariantCulture;
         var seconds = time is { } taken ? string.Create(culture, $"{taken.TotalSeconds:N2} s") : "";
-        var memory = isOver
+        var memory = isStopped
             ? ""
             : string.Create(culture, $"{_node!.ResidentBytes / 1e6:N0} MB, at most {_node.ResidentBytesMax / 1e6:N0} MB");
-        var files = isOver ? "" : Text(_node!.OpenFiles);
+        var files = isStopped ? "" : Text(_node!.OpenFiles);
         Console.WriteLine($"| {what} | {seconds} | {memory} | {files} |");
     }
 

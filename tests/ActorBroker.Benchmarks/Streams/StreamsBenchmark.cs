@@ -182,7 +182,7 @@ internal static class StreamsBenchmark
         while (!running.IsCompleted && await pace.WaitForNextTickAsync())
         {
             var committed = await client.Admin.GroupOffsetsAsync(group);
-            if (committed.Values.Select(position => position.Offset.Value).DefaultIfEmpty().Max() is var reached && reached >= records)
+            if (committed.Values.Select(offset => offset.Offset.Value).DefaultIfEmpty().Max() is var reached && reached >= records)
             {
                 return reached;
             }

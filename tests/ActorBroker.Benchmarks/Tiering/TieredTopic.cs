@@ -10,7 +10,7 @@ namespace ActorBroker.Benchmarks.Tiering;
 internal sealed class TieredTopic(string bootstrap, string name) : IDisposable
 {
     private const int RecordBytes = 1000, RecordsPerMegabyte = 1000;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(10);
 
     public BrokerAdmin Admin { get; } = new(bootstrap);
 
@@ -18,7 +18,7 @@ internal sealed class TieredTopic(string bootstrap, string name) : IDisposable
 
     public static async Task UntilAsync(Func<Task<bool>> isDone)
     {
-        using var limit = new CancellationTokenSource(Patience);
+        using var limit = new CancellationTokenSource(WaitTimeout);
         while (!await isDone())
         {
             await Pause.ForAsync(TimeSpan.FromMilliseconds(50), limit.Token);
@@ -41,7 +41,7 @@ internal sealed class TieredTopic(string bootstrap, string name) : IDisposable
         var (log, clock) = (new PartitionBatches(Admin, Partition), Stopwatch.StartNew());
         for (var left = megabytes; left > 0; left -= batches.Length)
         {
-            await log.AppendAsync(batches[..Math.Min(left, batches.Length)], Patience);
+            await log.AppendAsync(batches[..Math.Min(left, batches.Length)], WaitTimeout);
         }
 
         return megabytes / clock.Elapsed.TotalSeconds;

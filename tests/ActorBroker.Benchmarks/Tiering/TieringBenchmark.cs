@@ -119,7 +119,7 @@ internal static class TieringBenchmark
                 await topic.CreateAsync(isTiered: true, localBytes: 0, SegmentMiB);
                 await topic.ProduceAsync(size + 40);    // so that nothing of the replayed part is local
                 await topic.UploadedAsync(size + 40, SegmentMiB << 20);
-                var quiet = await tail.TailAsync(Pause.ForAsync(TimeSpan.FromSeconds(3), default));
+                var baseline = await tail.TailAsync(Pause.ForAsync(TimeSpan.FromSeconds(3), default));
                 await CollectionsAsync();
                 await reader.StandardInput.WriteLineAsync($"{words[0]} {topic.Partition.Topic} {size} {rateMax}");
                 var (cpu, replay) = (node.TotalProcessorTime, reader.StandardOutput.ReadLineAsync());
@@ -128,7 +128,7 @@ internal static class TieringBenchmark
                 peaks.Add(node.PeakWorkingSet64);
                 Console.WriteLine($"replay of {size} MB{(rateMax > 0 ? ", paced" : "")}: {await replay} MB/s (goal 200), "
                     + $"{(node.TotalProcessorTime - cpu).TotalMilliseconds / size:0.00} s of node CPU per GB; "
-                    + $"tail p99 {busy:0.00} ms, quiet {quiet:0.00} ms (goal: twice); {await CollectionsAsync()}");
+                    + $"tail p99 {busy:0.00} ms, quiet {baseline:0.00} ms (goal: twice); {await CollectionsAsync()}");
             }
 
             Console.WriteLine($"peak memory after uploading and replaying: {peaks[0] / 1e6:0} MB, "

@@ -87,13 +87,13 @@ internal sealed class ConsoleBenchmark : IDisposable
             + $"reports its progress {lines.Length - 1} times, and stops for: {end["stop"]}.");
     }
 
-    private async Task RowAsync(string what, int rounds, Func<Task> ask)
+    private async Task RowAsync(string what, int rounds, Func<Task> send)
     {
         var (times, cpu) = (new List<double>(), _node.Cpu);
         for (var round = 0; round <= rounds; round++)
         {
             var began = Stopwatch.GetTimestamp();
-            await ask();
+            await send();
             times.Add(Stopwatch.GetElapsedTime(began).TotalMilliseconds);
         }
 
@@ -103,8 +103,8 @@ internal sealed class ConsoleBenchmark : IDisposable
 
     private async Task<JsonNode[]> FindAsync(object query, int wanted)
     {
-        using var answer = await _http.PostAsJsonAsync($"topics/{Large}/search", query, _end);
-        var text = await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync(_end);
+        using var response = await _http.PostAsJsonAsync($"topics/{Large}/search", query, _end);
+        var text = await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(_end);
         JsonNode[] lines = [.. text.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonNode.Parse(line)!)];
         return lines.Count(line => line["record"] is not null) == wanted ? lines : throw new InvalidOperationException($"{query} has not found {wanted}: {lines[^1]}");
     }
@@ -119,8 +119,8 @@ internal sealed class ConsoleBenchmark : IDisposable
                 TimeoutMs = 60_000,
                 Topics = [.. numbers.Select(number => new CreateTopicsRequest.CreatableTopic { Name = $"topic-{number}", NumPartitions = 1, ReplicationFactor = 1 })],
             };
-            var answer = await client.AskAsync<CreateTopicsResponse>(request, _end);
-            if (answer.Topics.Find(topic => topic.ErrorCode != 0) is { } refused) throw new InvalidOperationException(refused.ErrorMessage);
+            var response = await client.AskAsync<CreateTopicsResponse>(request, _end);
+            if (response.Topics.Find(topic => topic.ErrorCode != 0) is { } refused) throw new InvalidOperationException(refused.ErrorMessage);
         }
 
         await _admin.CreateTopicAsync(new NewTopic(Large, Partitions), ct: _end);

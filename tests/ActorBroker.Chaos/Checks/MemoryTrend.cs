@@ -32,7 +32,7 @@ internal sealed class MemoryTrend
         await Pause.ForAsync(duration - Period - Window, end);
         while (run.Elapsed < duration && !end.IsCancellationRequested)
         {
-            _samples.Add((run.Elapsed, NodeUse.ResidentMegabytes(node.Process.ProcessId)));
+            _samples.Add((run.Elapsed, NodeUsage.ResidentMegabytes(node.Process.ProcessId)));
             await Pause.ForAsync(Interval, end);
         }
     }

@@ -12,14 +12,14 @@ namespace ActorBroker.Chaos.Loads;
 /// <summary>Appends numbered lines to a rotating file. Connectors on the nodes copy them to a topic, and from there to a table and a lake.</summary>
 /// <param name="client">An administrator's client.</param>
 /// <param name="folder">A folder that the workers can access.</param>
-internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder, int slowdown) : IFireLoad
+internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder, int slowdown) : IChaosLoad
 {
     public const string Topic = "lines";
     public const int Partitions = 2;
 
     private const int FileLines = 5_000;
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(3);
 
     private int _written;
 
@@ -51,7 +51,7 @@ internal sealed class ConnectorsLoad(BrokerClient client, GuardedFolder folder, 
 
     public async Task<string> VerifyAsync(CancellationToken end)
     {
-        await Eventually.TrueAsync(() => InLake().Count >= _written && InTable().Count >= _written, Patience, "the lake and the table have all lines");
+        await Eventually.TrueAsync(() => InLake().Count >= _written && InTable().Count >= _written, TimeLimit, "the lake and the table have all lines");
         var inTopic = new List<int>();
         await TopicReader.ReadAsync(client, Topic, Partitions, (_, _, value) => inTopic.Add(NumberOf(JsonSerializer.Deserialize<JsonElement>(value))), end);
         Assert.All((List<int>[])[inTopic, InTable(), InLake()], found => Assert.Equal(Enumerable.Range(0, _written), found.Order()));

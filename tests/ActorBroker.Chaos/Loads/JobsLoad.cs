@@ -8,7 +8,7 @@ using ActorBroker.Tests.Support;
 namespace ActorBroker.Chaos.Loads;
 
 /// <summary>Numbered jobs in a tiered topic, for the members of a share group. Every tenth job is released once.</summary>
-internal sealed class JobsLoad(BrokerClient client, int slowdown) : IFireLoad
+internal sealed class JobsLoad(BrokerClient client, int slowdown) : IChaosLoad
 {
     public const string Topic = "jobs";
     public const int Partitions = 2;
@@ -16,7 +16,7 @@ internal sealed class JobsLoad(BrokerClient client, int slowdown) : IFireLoad
     private const string Group = "workers";
     private const int Members = 3;
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(3);
 
     /// <summary>How often each job was accepted.</summary>
     private readonly ConcurrentDictionary<int, int> _accepted = new();
@@ -37,7 +37,7 @@ internal sealed class JobsLoad(BrokerClient client, int slowdown) : IFireLoad
         try
         {
             await await Task.WhenAny([ProduceAsync(enough), .. members]);
-            await Eventually.TrueAsync(() => _accepted.Count >= _written, Patience, "the share group has accepted all jobs");
+            await Eventually.TrueAsync(() => _accepted.Count >= _written, TimeLimit, "the share group has accepted all jobs");
         }
         finally
         {

@@ -5,7 +5,7 @@ using ActorBroker.Client;
 namespace ActorBroker.Chaos.Loads;
 
 /// <summary>Numbered records from an idempotent native producer, read by a group with one member.</summary>
-internal sealed class OrdersLoad : IFireLoad, IAsyncDisposable
+internal sealed class OrdersLoad : IChaosLoad, IAsyncDisposable
 {
     public const string Topic = "orders";
     public const int Partitions = 3;
@@ -15,14 +15,14 @@ internal sealed class OrdersLoad : IFireLoad, IAsyncDisposable
 
     private readonly BrokerClient _client;
     private readonly Producer<byte[], byte[]> _producer;
-    private readonly Follower _follower;
+    private readonly VerifyingConsumer _follower;
 
     public OrdersLoad(BrokerClient client, int slowdown)
     {
         _client = client;
         _producer = client.CreateProducer<byte[], byte[]>();
         Writer = new PacedWriter(_producer, Topic, Partitions, RecordsPerSecond / slowdown, runRecords: 1, RecordBytes);
-        _follower = new Follower(client, Writer);
+        _follower = new VerifyingConsumer(client, Writer);
     }
 
     public PacedWriter Writer { get; }

@@ -7,18 +7,18 @@ using Copied = Confluent.Kafka.ConsumeResult<byte[]?, byte[]?>;
 namespace ActorBroker.Chaos.Loads;
 
 /// <summary>Copies all orders, and commits their offsets, in librdkafka transactions. Instances occasionally crash in the middle of a transaction.</summary>
-internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, OrdersLoad orders) : IFireLoad
+internal sealed class PipelineLoad(SecuredCluster closed, BrokerClient client, OrdersLoad orders) : IChaosLoad
 {
     public const string Topic = "copies";
 
     private const string Name = "pipeline";
     private const int TransactionRecords = 50;
     private const int InstanceRecords = 5_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Longer than the group needs to detect a crashed member.</summary>
-    private static readonly TimeSpan Nothing = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(20);
 
     private int _instances;
     private int _failures;
@@ -61,7 +61,7 @@ internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, Or
         var isStuck = false;
         try
         {
-            producer.InitTransactions(Patience);
+            producer.InitTransactions(TimeLimit);
             consumer.Subscribe(OrdersLoad.Topic);
             for (var copied = 0; copied < InstanceRecords;)
             {
@@ -81,20 +81,20 @@ internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, Or
                 copied += read.Count;
                 if (copied >= InstanceRecords)
                 {
-                    producer.Flush(Patience);
+                    producer.Flush(TimeLimit);
                     return false;    // simulates a crash: the next instance aborts the transaction
                 }
 
                 var positions = read.GroupBy(record => record.TopicPartition).Select(partition => new TopicPartitionOffset(partition.Key, partition.Max(record => record.Offset.Value) + 1));
                 var member = consumer.ConsumerGroupMetadata;
-                if (!Returns(() => producer.SendOffsetsToTransaction(positions, member, Patience)))
+                if (!Returns(() => producer.SendOffsetsToTransaction(positions, member, TimeLimit)))
                 {
                     isStuck = true;
                     _stuck++;
                     return false;
                 }
 
-                producer.CommitTransaction(Patience);
+                producer.CommitTransaction(TimeLimit);
             }
         }
         catch (KafkaException)
@@ -120,7 +120,7 @@ internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, Or
     private static bool Returns(Action call)
     {
         var calling = Task.Run(call);
-        if (Task.WaitAny([calling], 2 * Patience) < 0) return false;
+        if (Task.WaitAny([calling], 2 * TimeLimit) < 0) return false;
         calling.GetAwaiter().GetResult();
         return true;
     }
@@ -136,7 +136,7 @@ internal sealed class PipelineLoad(ClosedCluster closed, BrokerClient client, Or
             {
                 read.Add(next);
             }
-            else if (read.Count > 0 || (enough.IsCancellationRequested && TimeProvider.System.GetElapsedTime(began) > Nothing))
+            else if (read.Count > 0 || (enough.IsCancellationRequested && TimeProvider.System.GetElapsedTime(began) > IdleTimeout))
             {
                 break;
             }

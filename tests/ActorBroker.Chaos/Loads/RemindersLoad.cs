@@ -6,7 +6,7 @@ using ActorBroker.Client;
 namespace ActorBroker.Chaos.Loads;
 
 /// <summary>Numbered records that are delayed by some seconds, so that hundreds are pending during every fault.</summary>
-internal sealed class RemindersLoad(BrokerClient client, int seed, int slowdown) : IFireLoad
+internal sealed class RemindersLoad(BrokerClient client, int seed, int slowdown) : IChaosLoad
 {
     public const string Topic = "reminders";
     public const int Partitions = 2;

@@ -11,7 +11,7 @@ namespace ActorBroker.Chaos.Loads;
 
 /// <summary>In each round, one client creates a topic and writes to it, and another reads it in a new group. The records are compared and the topic is deleted.</summary>
 internal sealed class RoundsLoad(
-    string brokers, ClientDriver writer, IReadOnlyList<ClientDriver> readers, int seed, ITestOutputHelper output, int slowdown) : IFireLoad
+    string brokers, ClientDriver writer, IReadOnlyList<ClientDriver> readers, int seed, ITestOutputHelper output, int slowdown) : IChaosLoad
 {
     private const int Partitions = 3;
     private const int Records = 600;
@@ -20,7 +20,7 @@ internal sealed class RoundsLoad(
 
     /// <summary>Enough attempts to outlast a partition that has lost its majority.</summary>
     private const int AttemptsMax = 20;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(2);
 
     private readonly Random _random = new(seed);
     private int _rounds;
@@ -43,7 +43,7 @@ internal sealed class RoundsLoad(
                 throw;
             }
 
-            await admin.DeleteTopicAsync(topic, timeout: Patience, ct: CancellationToken.None);
+            await admin.DeleteTopicAsync(topic, timeout: TimeLimit, ct: CancellationToken.None);
             _rounds++;
             for (var skipped = 1; skipped < slowdown && !enough.IsCancellationRequested; skipped++)
             {
@@ -68,7 +68,7 @@ internal sealed class RoundsLoad(
         {
             try
             {
-                await admin.CreateTopicAsync(new NewTopic(topic, Partitions, 3), timeout: Patience);
+                await admin.CreateTopicAsync(new NewTopic(topic, Partitions, 3), timeout: TimeLimit);
                 return true;
             }
             catch (TopicExistsException)
@@ -79,7 +79,7 @@ internal sealed class RoundsLoad(
             {
                 return false;    // a new controller has not seen enough nodes yet
             }
-        }, Patience);
+        }, TimeLimit);
     }
 
     private async Task RunAsync(string topic, ClientDriver reader)

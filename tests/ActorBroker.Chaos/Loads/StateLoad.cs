@@ -6,7 +6,7 @@ using ActorBroker.Client;
 namespace ActorBroker.Chaos.Loads;
 
 /// <summary>The last value of each of a few keys, in a compacted topic.</summary>
-internal sealed class StateLoad(BrokerClient client, int slowdown) : IFireLoad
+internal sealed class StateLoad(BrokerClient client, int slowdown) : IChaosLoad
 {
     public const string Topic = "state";
     public const int Partitions = 2;

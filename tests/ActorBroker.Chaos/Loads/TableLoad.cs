@@ -10,7 +10,7 @@ namespace ActorBroker.Chaos.Loads;
 /// <summary>Numbered JSON records in a tiered topic, which the nodes write to an Iceberg table.</summary>
 /// <param name="client">An administrator's client.</param>
 /// <param name="brokers">For the query tool, without authentication.</param>
-internal sealed class TableLoad(BrokerClient client, string brokers, int slowdown) : IFireLoad
+internal sealed class TableLoad(BrokerClient client, string brokers, int slowdown) : IChaosLoad
 {
     public const string Topic = "clicks";
     public const int Partitions = 2;
@@ -19,7 +19,7 @@ internal sealed class TableLoad(BrokerClient client, string brokers, int slowdow
         Tiering.With([new("table.enable", "true"), new("table.commit.interval.ms", "5000"), new("table.cleanup.delay.ms", "60000")]);
 
     private static readonly TimeSpan Pace = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(3);
 
     private int _written;
 
@@ -39,7 +39,7 @@ internal sealed class TableLoad(BrokerClient client, string brokers, int slowdow
         // A query would take from the log what the table still lacks.
         var catalog = new ConnectorCatalog(client);
         var writer = (await catalog.ListAsync(ct: end)).Values.Single(each => each.Kind == "table");
-        await Eventually.TrueAsync(async () => await CountRowsAsync() >= _written, Patience, "the table has all records");
+        await Eventually.TrueAsync(async () => await CountRowsAsync() >= _written, TimeLimit, "the table has all records");
         Assert.Equal(Enumerable.Range(0, _written), await QueryNumbersAsync(end));
         return string.Create(CultureInfo.InvariantCulture, $"{Topic}: {_written:N0} records, each once in an Iceberg table");
 

@@ -8,14 +8,14 @@ using ActorBroker.Streams;
 namespace ActorBroker.Chaos.Loads;
 
 /// <summary>A topology that counts all orders exactly once, by the last digit of their numbers. One instance keeps running, and the other joins and leaves.</summary>
-internal sealed class TallyLoad(NativeSystem application, OrdersLoad orders) : IFireLoad
+internal sealed class TallyLoad(NativeSystem application, OrdersLoad orders) : IChaosLoad
 {
     public const string Topic = "tallies";
     public const int Partitions = 1;
 
     private const int Keys = 10;
     private static readonly TimeSpan Visit = TimeSpan.FromSeconds(40);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(2);
 
     public Task RunAsync(CancellationToken enough) => Task.WhenAll(CountAsync(enough), VisitAsync(enough));
 
@@ -25,7 +25,7 @@ internal sealed class TallyLoad(NativeSystem application, OrdersLoad orders) : I
         var expected = Enumerable.Range(0, Keys).Select(key => orders.Writer.Written.Sum(written => (written + Keys - 1 - key) / Keys)).ToArray();
         using var caughtUp = CancellationTokenSource.CreateLinkedTokenSource(end);
         var counting = CountAsync(caughtUp.Token);
-        for (var began = Stopwatch.GetTimestamp(); (await ReadAsync(end)).Sum() < expected.Sum() && Stopwatch.GetElapsedTime(began) < Patience;)
+        for (var began = Stopwatch.GetTimestamp(); (await ReadAsync(end)).Sum() < expected.Sum() && Stopwatch.GetElapsedTime(began) < TimeLimit;)
         {
             await Pause.ForAsync(TimeSpan.FromSeconds(1), end);
         }

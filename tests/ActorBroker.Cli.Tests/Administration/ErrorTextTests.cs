@@ -20,11 +20,11 @@ public sealed class ErrorTextTests
         StringComparison.Ordinal);
 
     [Fact]
-    public void The_brokers_own_words_come_first() =>
+    public void Brokers_message_takes_precedence() =>
         Assert.Equal("no such thing (INVALID_CONFIG)", ErrorText.Of(ErrorCode.InvalidConfig, "no such thing."));
 
     [Fact]
-    public void Where_most_nodes_are_gone_it_says_what_lets_the_rest_go_on()
+    public void Lost_quorum_suggests_force_new_quorum()
     {
         foreach (var reason in new[] { "NotController", KafkaConnection.Starting })
         {
@@ -37,6 +37,6 @@ public sealed class ErrorTextTests
     }
 
     [Fact]
-    public void Without_them_ours_say_what_to_do() =>
+    public void Default_message_gives_a_remedy() =>
         Assert.Contains("--batch-bytes", ErrorText.Of(ErrorCode.MessageTooLarge), StringComparison.Ordinal);
 }

@@ -6,7 +6,7 @@ namespace ActorBroker.Cli.Tests.Backup;
 public sealed class CheckedJsonTests
 {
     [Fact]
-    public void What_was_written_is_read_and_any_changed_byte_is_noticed()
+    public void File_round_trips_and_any_changed_byte_is_detected()
     {
         using var folder = new TemporaryFolder();
         var path = folder["backup.json"];

@@ -11,7 +11,7 @@ public sealed class PartitionInventoryTests : IDisposable
     public void Dispose() => _stored.Dispose();
 
     [Fact]
-    public async Task What_a_killed_backup_wrote_behind_the_catalog_counts_up_to_the_last_whole_batch()
+    public async Task Data_beyond_the_catalog_is_kept_up_to_the_last_whole_batch()
     {
         await _stored.WriteAsync(OneFile, StoredFiles.Batch(10, ["a", "b"]));
         var known = _stored.Partition.Copy();
@@ -24,7 +24,7 @@ public sealed class PartitionInventoryTests : IDisposable
             _stored.ForgetSince(known.Copy());
 
             Assert.Equal(cut, await _stored.TakeInventoryAsync());
-            PartitionInventory.Cut(_stored.Folder, _stored.Partition);
+            PartitionInventory.Truncate(_stored.Folder, _stored.Partition);
 
             Assert.Equal(whole, new FileInfo(_stored.FileOf(0)).Length);
             Assert.Equal((13, 3, whole), (_stored.Partition.End, _stored.Partition.Records, _stored.Partition.Bytes));
@@ -32,7 +32,7 @@ public sealed class PartitionInventoryTests : IDisposable
     }
 
     [Fact]
-    public async Task Files_that_the_catalog_does_not_know_yet_are_taken_in_and_none_behind_a_torn_one()
+    public async Task Unknown_files_are_adopted_up_to_the_first_torn_one()
     {
         await _stored.WriteAsync(1, StoredFiles.Batch(0, ["a"]), StoredFiles.Batch(1, ["b"]), StoredFiles.Batch(2, ["c"]), StoredFiles.Batch(3, ["d"]));
         var torn = new FileInfo(_stored.FileOf(2)).Length - 1 + new FileInfo(_stored.FileOf(3)).Length;
@@ -40,7 +40,7 @@ public sealed class PartitionInventoryTests : IDisposable
         _stored.ForgetSince(new BackedUpPartition());
 
         Assert.Equal(torn, await _stored.TakeInventoryAsync());
-        PartitionInventory.Cut(_stored.Folder, _stored.Partition);
+        PartitionInventory.Truncate(_stored.Folder, _stored.Partition);
 
         Assert.Equal([0, 1], _stored.Partition.Files.Select(file => file.From));
         Assert.Equal(2, _stored.Partition.End);
@@ -53,7 +53,7 @@ public sealed class PartitionInventoryTests : IDisposable
     [InlineData(16)]
     [InlineData(18)]
     [InlineData(70)]
-    public async Task A_thorough_look_finds_a_byte_that_has_changed_and_names_the_file_and_what_to_do(int at)
+    public async Task Thorough_check_finds_a_changed_byte_and_names_the_file_and_the_remedy(int at)
     {
         await _stored.WriteAsync(OneFile, StoredFiles.Batch(0, ["a", "b", "c"]), StoredFiles.Batch(3, ["d"]));
         Assert.Equal(0, await _stored.TakeInventoryAsync(isThorough: true));
@@ -80,9 +80,9 @@ public sealed class PartitionInventoryTests : IDisposable
         await File.WriteAllTextAsync(foreign, "mine");
 
         Assert.Equal(0, await _stored.TakeInventoryAsync(isThorough: true));
-        PartitionInventory.Cut(_stored.Folder, _stored.Partition);
+        PartitionInventory.Truncate(_stored.Folder, _stored.Partition);
 
-        Assert.Equal([$"'{foreign}' is not part of the backup, and is left as it is"], _stored.Told);
+        Assert.Equal([$"'{foreign}' is not part of the backup, and is left as it is"], _stored.Notices);
         Assert.Equal("mine", await File.ReadAllTextAsync(foreign));
         Assert.Equal(1, _stored.Partition.Records);
     }

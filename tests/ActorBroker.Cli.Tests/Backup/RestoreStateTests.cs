@@ -5,15 +5,15 @@ namespace ActorBroker.Cli.Tests.Backup;
 public sealed class RestoreStateTests
 {
     [Fact]
-    public void A_restore_goes_on_only_with_the_records_that_it_has_begun_with()
+    public void Restore_resumes_only_if_the_backup_begins_with_the_same_records()
     {
         var begun = new RestoredTopic { Name = "a", Folder = "a@1" };
-        Assert.True(begun.GoesOnWith(Topic((From: -1, Copies: 0), (5, 1))));
-        Assert.True(begun.GoesOnWith(Topic((7, 1), (5, 1), (0, 0))));    // the first partition was empty, and the third is new
+        Assert.True(begun.TryResumeWith(Topic((From: -1, Copies: 0), (5, 1))));
+        Assert.True(begun.TryResumeWith(Topic((7, 1), (5, 1), (0, 0))));    // the first partition was empty, and the third is new
 
-        Assert.False(begun.GoesOnWith(Topic((8, 1), (5, 1), (0, 0))));
-        Assert.False(begun.GoesOnWith(Topic((7, 2), (5, 1), (0, 0))));
-        Assert.True(begun.GoesOnWith(Topic((7, 1), (5, 1), (0, 0))));
+        Assert.False(begun.TryResumeWith(Topic((8, 1), (5, 1), (0, 0))));
+        Assert.False(begun.TryResumeWith(Topic((7, 2), (5, 1), (0, 0))));
+        Assert.True(begun.TryResumeWith(Topic((7, 1), (5, 1), (0, 0))));
     }
 
     private static BackedUpTopic Topic(params (long From, int Copies)[] partitions)

@@ -18,22 +18,22 @@ public sealed class RestoredBatchTests
 
         using var restored = RestoredBatch.Of(stored, Producer, rank: int.MaxValue + 11L);
 
-        var batch = Taken(restored);
+        var batch = Validated(restored);
         Assert.Equal(stored[BatchView.HeaderBytes..], batch.Payload.ToArray());
         Assert.Equal((Offset.Zero, 7, 10), (batch.BaseOffset, batch.ProducerId, batch.BaseSequence));
     }
 
     [Fact]
-    public void What_compaction_has_left_is_written_again_without_gaps()
+    public void Compacted_batch_is_reencoded_without_gaps()
     {
         using var restored = RestoredBatch.Of(StoredFiles.Batch(5, ["a", "b"], offsets: [6, 9], CompressionCodec.Lz4), Producer, rank: 3);
 
-        var batch = Taken(restored);
+        var batch = Validated(restored);
         Assert.Equal((2, 1, CompressionCodec.Lz4), (batch.RecordCount, batch.LastOffsetDelta, batch.Codec));
     }
 
     [Fact]
-    public void Records_that_a_broker_has_dated_keep_that_date()
+    public void Log_append_time_becomes_the_create_time()
     {
         var writer = new BatchWriter();
         writer.Add(1, "k"u8, "v"u8, [new RecordHeader("h", [1])]);
@@ -43,7 +43,7 @@ public sealed class RestoredBatchTests
 
         using var restored = RestoredBatch.Of(stored, Producer, rank: 0);
 
-        var batch = Taken(restored);
+        var batch = Validated(restored);
         Assert.Equal(TimestampType.CreateTime, batch.TimestampType);
         using var records = new RecordReader(batch);
         Assert.True(records.MoveNext());
@@ -54,7 +54,7 @@ public sealed class RestoredBatchTests
     }
 
     /// <summary>Validates the batch as a broker does before it appends.</summary>
-    private static BatchView Taken(BatchLease restored)
+    private static BatchView Validated(BatchLease restored)
     {
         Assert.Equal(BatchError.None, BatchCheck.Check(restored.Bytes.Span, int.MaxValue, out var batch));
         return batch;

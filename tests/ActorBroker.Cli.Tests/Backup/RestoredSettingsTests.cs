@@ -23,7 +23,7 @@ public sealed class RestoredSettingsTests
     };
 
     [Fact]
-    public void While_records_are_written_nothing_refuses_changes_or_deletes_them()
+    public void Settings_during_the_restore_do_not_reject_change_or_delete_records()
     {
         var settings = new RestoredSettings(Topic, [], replicas: 3);
 
@@ -31,25 +31,25 @@ public sealed class RestoredSettingsTests
             new Dictionary<string, string> { ["segment.ms"] = "77", ["min.insync.replicas"] = "2", ["retention.ms"] = "-1", ["retention.bytes"] = "-1", ["max.message.bytes"] = "5000000" },
             settings.WhileWritten);
         Assert.Equal(["max.message.bytes", "retention.bytes"], settings.Reset.Order());
-        Assert.Equal(("LogAppendTime", "5000"), (settings.Own["message.timestamp.type"], settings.Own["retention.ms"]));
+        Assert.Equal(("LogAppendTime", "5000"), (settings.Final["message.timestamp.type"], settings.Final["retention.ms"]));
     }
 
     [Fact]
-    public void What_names_old_nodes_is_left_out_and_no_more_replicas_are_asked_for_than_there_are()
+    public void Settings_that_name_old_nodes_are_dropped_and_min_insync_replicas_is_capped()
     {
         var settings = new RestoredSettings(Topic, [], replicas: 1);
 
-        Assert.Equal("1", settings.Own["min.insync.replicas"]);
-        Assert.DoesNotContain("leader.replication.throttled.replicas", settings.Own.Keys);
+        Assert.Equal("1", settings.Final["min.insync.replicas"]);
+        Assert.DoesNotContain("leader.replication.throttled.replicas", settings.Final.Keys);
     }
 
     [Fact]
-    public void The_users_settings_come_first_and_an_empty_one_is_the_clusters_default()
+    public void Users_overrides_win_and_an_empty_one_selects_the_default()
     {
         var settings = new RestoredSettings(Topic, [new("retention.ms", "-1"), new("segment.ms", "")], replicas: 3);
 
         Assert.Equal(-1, settings.RetentionMsOf(Topic));
-        Assert.DoesNotContain("segment.ms", settings.Own.Keys);
+        Assert.DoesNotContain("segment.ms", settings.Final.Keys);
         Assert.Equal(5000, new RestoredSettings(Topic, [], 3).RetentionMsOf(Topic));
     }
 }

@@ -31,5 +31,5 @@ public sealed class BenchBatchTests
     }
 
     [Fact]
-    public void One_record_is_a_batch_however_large() => Assert.Equal(1, BenchBatch.OfSize(5000, 1000, Time).Records);
+    public void Oversized_record_still_makes_a_batch() => Assert.Equal(1, BenchBatch.OfSize(5000, 1000, Time).Records);
 }

@@ -11,9 +11,9 @@ public sealed class LatencyHistogramTests
         for (var i = 1; i <= 10_000; i++) times.Add(TimeSpan.FromMicroseconds(i));
 
         Assert.Equal(10_000, times.Count);
-        Assert.InRange(times.AtPercent(50).TotalMicroseconds, 5000, 5000 * 1.016);
-        Assert.InRange(times.AtPercent(99).TotalMicroseconds, 9900, 9900 * 1.016);
-        Assert.Equal(TimeSpan.FromMicroseconds(10_000), times.AtPercent(100));
+        Assert.InRange(times.Percentile(50).TotalMicroseconds, 5000, 5000 * 1.016);
+        Assert.InRange(times.Percentile(99).TotalMicroseconds, 9900, 9900 * 1.016);
+        Assert.Equal(TimeSpan.FromMicroseconds(10_000), times.Percentile(100));
         Assert.Equal(TimeSpan.FromMicroseconds(10_000), times.Max);
     }
 
@@ -29,13 +29,13 @@ public sealed class LatencyHistogramTests
         var times = new LatencyHistogram();
         times.Add(new TimeSpan(ticks));
 
-        Assert.Equal(ticks, times.AtPercent(0).Ticks);
-        Assert.Equal(ticks, times.AtPercent(50).Ticks);
+        Assert.Equal(ticks, times.Percentile(0).Ticks);
+        Assert.Equal(ticks, times.Percentile(50).Ticks);
         Assert.Equal(ticks, times.Max.Ticks);
     }
 
     [Fact]
-    public void Nothing_measured_is_zero() => Assert.Equal(TimeSpan.Zero, new LatencyHistogram().AtPercent(99));
+    public void Empty_histogram_reports_zero() => Assert.Equal(TimeSpan.Zero, new LatencyHistogram().Percentile(99));
 
     [Fact]
     public void Adding_allocates_nothing()

@@ -18,14 +18,14 @@ public sealed class ProduceFrameTests
 
     [Theory]
     [MemberData(nameof(Versions))]
-    public void A_copy_is_the_request_that_it_was_aimed_at(short version)
+    public void Patched_copy_has_the_correlation_id_and_partition(short version)
     {
         var batch = BenchBatch.Of(recordBytes: 20, records: 3, DateTimeOffset.UnixEpoch);
         var frame = new ProduceFrame(version, "orders", acks: 1, TimeSpan.FromSeconds(7), batch.Bytes);
         var copy = new byte[frame.Length];
         frame.WriteTo(copy);
 
-        frame.Aim(copy, correlationId: 0x01020304, partition: 12_345);
+        frame.Patch(copy, correlationId: 0x01020304, partition: 12_345);
 
         Assert.Equal(copy.Length - FrameReader.LengthBytes, BinaryPrimitives.ReadInt32BigEndian(copy));
         var reader = new WireReader(copy.AsMemory(FrameReader.LengthBytes));
@@ -38,39 +38,39 @@ public sealed class ProduceFrameTests
 
     [Theory]
     [MemberData(nameof(Versions))]
-    public void An_answer_without_an_error_is_taken(short version) =>
-        ProduceFrame.ThrowIfRefused(Answer(version, correlationId: 5, ErrorCode.None), version, correlationId: 5, "orders", Broker);
+    public void Response_without_an_error_is_accepted(short version) =>
+        ProduceFrame.ThrowIfRefused(Respond(version, correlationId: 5, ErrorCode.None), version, correlationId: 5, "orders", Broker);
 
     [Theory]
     [MemberData(nameof(Versions))]
-    public void A_refusal_is_thrown_by_its_name(short version)
+    public void Error_code_is_thrown_with_its_location(short version)
     {
-        var answer = Answer(version, correlationId: 5, ErrorCode.MessageTooLarge);
+        var response = Respond(version, correlationId: 5, ErrorCode.MessageTooLarge);
 
-        var failure = Assert.ThrowsAny<BrokerException>(() => ProduceFrame.ThrowIfRefused(answer, version, correlationId: 5, "orders", Broker));
+        var failure = Assert.ThrowsAny<BrokerException>(() => ProduceFrame.ThrowIfRefused(response, version, correlationId: 5, "orders", Broker));
 
         Assert.Equal(SessionError.BatchTooLarge, failure.Error);
         Assert.StartsWith("topic 'orders' partition 3: ", ErrorText.Of(failure), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void An_answer_to_another_request_is_refused()
+    public void Response_with_another_correlation_id_is_rejected()
     {
-        var answer = Answer(version: 9, correlationId: 6, ErrorCode.None);
+        var response = Respond(version: 9, correlationId: 6, ErrorCode.None);
 
-        Assert.Throws<ConnectionException>(() => ProduceFrame.ThrowIfRefused(answer, version: 9, correlationId: 5, "orders", Broker));
+        Assert.Throws<ConnectionException>(() => ProduceFrame.ThrowIfRefused(response, version: 9, correlationId: 5, "orders", Broker));
     }
 
     [Fact]
-    public void An_answer_that_is_cut_off_is_refused()
+    public void Truncated_response_is_rejected()
     {
-        var answer = Answer(version: 9, correlationId: 5, ErrorCode.None);
+        var response = Respond(version: 9, correlationId: 5, ErrorCode.None);
 
         Assert.All(Enumerable.Range(0, 20), length =>
-            Assert.Throws<ConnectionException>(() => ProduceFrame.ThrowIfRefused(answer[..length], version: 9, correlationId: 5, "orders", Broker)));
+            Assert.Throws<ConnectionException>(() => ProduceFrame.ThrowIfRefused(response[..length], version: 9, correlationId: 5, "orders", Broker)));
     }
 
-    private static ReadOnlyMemory<byte> Answer(short version, int correlationId, ErrorCode error)
+    private static ReadOnlyMemory<byte> Respond(short version, int correlationId, ErrorCode error)
     {
         using var writer = new WireWriter();
         ResponseEncoder.Encode(writer, ApiKey.Produce, version, correlationId, new ProduceResponse

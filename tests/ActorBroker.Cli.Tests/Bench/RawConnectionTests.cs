@@ -42,7 +42,7 @@ public sealed class RawConnectionTests : IDisposable
     }
 
     [Fact]
-    public void A_closed_connection_is_said_so()
+    public void Closed_connection_is_reported()
     {
         _broker.Dispose();
 
@@ -50,7 +50,7 @@ public sealed class RawConnectionTests : IDisposable
     }
 
     [Fact]
-    public void A_length_that_cannot_be_is_refused()
+    public void Invalid_frame_length_is_rejected()
     {
         _broker.Send([0xff, 0, 0, 0]);
 
@@ -58,7 +58,7 @@ public sealed class RawConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Disposing_it_ends_what_blocks()
+    public async Task Disposal_ends_a_blocked_receive()
     {
         var blocked = Task.Factory.StartNew(() => _connection.Receive(), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
@@ -68,7 +68,7 @@ public sealed class RawConnectionTests : IDisposable
     }
 
     [Fact]
-    public void A_broker_that_takes_no_connections_is_given_up()
+    public void Connect_times_out_when_the_broker_accepts_no_connections()
     {
         using var full = new Socket(SocketType.Stream, ProtocolType.Tcp);
         full.Bind(new IPEndPoint(IPAddress.Loopback, 0));

@@ -5,7 +5,7 @@ namespace ActorBroker.Cli.Tests.Bench;
 public sealed class WorkloadTests
 {
     [Fact]
-    public async Task The_last_share_is_what_is_left()
+    public async Task Last_share_has_the_remaining_records()
     {
         var load = new Workload(TimeProvider.System, records: 25, duration: null, rate: 0);
 
@@ -25,7 +25,7 @@ public sealed class WorkloadTests
     }
 
     [Fact]
-    public async Task Nothing_is_given_before_it_is_due()
+    public async Task Share_is_not_handed_out_before_it_is_due()
     {
         var load = new Workload(TimeProvider.System, records: null, duration: null, rate: 100);
         await load.TakeAsync(5, default);
@@ -36,7 +36,7 @@ public sealed class WorkloadTests
     }
 
     [Fact]
-    public async Task Waiting_for_a_share_ends_with_the_run()
+    public async Task Waiting_for_a_share_can_be_cancelled()
     {
         var load = new Workload(TimeProvider.System, records: null, duration: null, rate: 1);
         await load.TakeAsync(3600, default);
@@ -51,5 +51,5 @@ public sealed class WorkloadTests
     [InlineData(new double[] { 3 }, 3)]
     [InlineData(new double[] { 9, 1, 2 }, 2)]
     [InlineData(new double[] { 4, 1, 2, 9 }, 3)]
-    public void The_median_is_in_the_middle(double[] values, double expected) => Assert.Equal(expected, Figure.Median(values));
+    public void The_median_is_in_the_middle(double[] values, double expected) => Assert.Equal(expected, Measurement.Median(values));
 }

@@ -61,7 +61,7 @@ public sealed class ApacheKafkaTests
     [Trait(Tier.Name, Tier.Integration)]
     public async Task Restore_waits_for_the_topics_that_it_creates()
     {
-        await using var bed = await CopyBed.StartAsync();
+        await using var bed = await BackupFixture.StartAsync();
         await using var kafka = await StaleMetadataProxy.StartAsync(LongLag);
         await bed.CreateAsync("orders", 2, "a", "b");
         (await bed.BackUpAsync()).Ok();

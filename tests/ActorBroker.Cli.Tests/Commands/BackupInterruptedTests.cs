@@ -12,11 +12,11 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
 {
     /// <summary>Each batch is large, so that together they exceed one read or write.</summary>
     private const int Batches = 12;
-    private CopyBed _bed = null!;
+    private BackupFixture _bed = null!;
 
     public async Task InitializeAsync()
     {
-        _bed = await CopyBed.StartAsync();
+        _bed = await BackupFixture.StartAsync();
         await _bed.CreateAsync("large", 1);
         for (var i = 0; i < Batches; i++) await _bed.AppendAsync("large", 0, CompressionCodec.None, $"{i}{new string('x', 450_000)}", $"{i} end");
         await _bed.Admin.AlterGroupOffsetsAsync("reader", new Dictionary<TopicPartition, Offset> { [new("large", 0)] = new(11) });
@@ -25,9 +25,9 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
     public async Task DisposeAsync() => await _bed.DisposeAsync();
 
     [Fact]
-    public async Task After_a_kill_in_the_middle_the_next_backup_cuts_off_the_torn_end_and_goes_on()
+    public async Task Backup_after_a_kill_truncates_the_torn_write_and_resumes()
     {
-        using (HoldSecond(_bed.Source, ApiKey.Fetch, isAnswerLost: false, out var second))
+        using (HoldSecond(_bed.Source, ApiKey.Fetch, isResponseLost: false, out var second))
         using (var killed = new CliProcess("backup", _bed.Folder, "--bootstrap", _bed.Source.Bootstrap))
         {
             await Eventually.TrueAsync(() => second.Felt > 0 && BytesWritten > 0);
@@ -69,7 +69,7 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_file_that_was_made_and_never_written_to_does_not_stop_the_next_backup()
+    public async Task Empty_leftover_file_does_not_stop_the_next_backup()
     {
         using (var first = _bed.Source.Faults.Drop(ApiKey.Fetch, topic: "large"))
         {
@@ -88,10 +88,10 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task After_a_kill_in_the_middle_the_next_restore_writes_no_record_twice_and_leaves_none_out(bool renumbers)
+    public async Task Restore_after_a_kill_neither_duplicates_nor_skips_records(bool renumbers)
     {
         (await _bed.BackUpAsync()).Ok();
-        using (HoldSecond(_bed.Target, ApiKey.Produce, isAnswerLost: true, out var second))
+        using (HoldSecond(_bed.Target, ApiKey.Produce, isResponseLost: true, out var second))
         using (var killed = new CliProcess("restore", _bed.Folder, $"--renumber={renumbers}", "--bootstrap", _bed.Target.Bootstrap))
         {
             await Eventually.TrueAsync(() => second.Felt > 0);
@@ -106,16 +106,16 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_interrupt_ends_both_and_says_how_to_go_on()
+    public async Task Interrupted_backup_and_restore_explain_how_to_resume()
     {
-        using (HoldSecond(_bed.Source, ApiKey.Fetch, isAnswerLost: false, out var second))
+        using (HoldSecond(_bed.Source, ApiKey.Fetch, isResponseLost: false, out var second))
         {
             Assert.Contains("error: interrupted; what was copied is in", await InterruptAsync(second, "backup", _bed.Folder, "--bootstrap", _bed.Source.Bootstrap), StringComparison.Ordinal);
         }
 
         _bed.Source.Faults.CutConnections();
         (await _bed.BackUpAsync()).Ok();
-        using (HoldSecond(_bed.Target, ApiKey.Produce, isAnswerLost: true, out var second))
+        using (HoldSecond(_bed.Target, ApiKey.Produce, isResponseLost: true, out var second))
         {
             Assert.Contains("error: interrupted; the same command resumes", await InterruptAsync(second, "restore", _bed.Folder, "--bootstrap", _bed.Target.Bootstrap), StringComparison.Ordinal);
         }
@@ -125,9 +125,9 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_unfinished_backup_can_be_restored_as_far_as_it_has_come()
+    public async Task Unfinished_backup_restores_what_it_has()
     {
-        using (HoldSecond(_bed.Source, ApiKey.Fetch, isAnswerLost: false, out var second))
+        using (HoldSecond(_bed.Source, ApiKey.Fetch, isResponseLost: false, out var second))
         using (var killed = new CliProcess("backup", _bed.Folder, "--bootstrap", _bed.Source.Bootstrap))
         {
             await Eventually.TrueAsync(() => second.Felt > 0 && BytesWritten > 0);
@@ -140,18 +140,18 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
         var restore = (await _bed.RestoreAsync()).Ok();
 
         Assert.Contains("warning: a backup into this folder was interrupted", restore.Error, StringComparison.Ordinal);
-        var whole = await CopyBed.RecordsAsync(_bed.Source, "large");
-        var restored = await CopyBed.RecordsAsync(_bed.Target, "large");
+        var whole = await BackupFixture.RecordsAsync(_bed.Source, "large");
+        var restored = await BackupFixture.RecordsAsync(_bed.Target, "large");
         Assert.InRange(restored.Length, 1, whole.Length - 1);
         Assert.Equal(whole.Take(restored.Length), restored);
     }
 
     [Fact]
-    public async Task Answers_that_get_lost_make_no_duplicates_and_no_holes()
+    public async Task Lost_responses_cause_no_duplicates_and_no_gaps()
     {
         (await _bed.BackUpAsync()).Ok();
         Task<CliRun> restore;
-        using (HoldSecond(_bed.Target, ApiKey.Produce, isAnswerLost: true, out var second))
+        using (HoldSecond(_bed.Target, ApiKey.Produce, isResponseLost: true, out var second))
         {
             restore = _bed.RestoreAsync();
             await Eventually.TrueAsync(() => second.Felt > 0);
@@ -164,11 +164,11 @@ public sealed class BackupInterruptedTests : IAsyncLifetime
     }
 
     /// <summary>Serves the first request, and drops the later ones or their responses.</summary>
-    private static IDisposable HoldSecond(BrokerNode node, ApiKey kind, bool isAnswerLost, out Testing.Fault second)
+    private static IDisposable HoldSecond(BrokerNode node, ApiKey kind, bool isResponseLost, out Testing.Fault second)
     {
         // A backup first fetches the delayed records.
         node.Faults.Delay(kind, TimeSpan.FromMilliseconds(1), times: kind == ApiKey.Fetch ? 2 : 1, topic: "large");
-        return second = isAnswerLost ? node.Faults.DropAnswer(kind, topic: "large") : node.Faults.Drop(kind, topic: "large");
+        return second = isResponseLost ? node.Faults.DropAnswer(kind, topic: "large") : node.Faults.Drop(kind, topic: "large");
     }
 
     private static async Task<string> InterruptAsync(Testing.Fault held, params string[] args)

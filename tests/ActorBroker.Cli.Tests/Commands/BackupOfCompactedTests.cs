@@ -15,7 +15,7 @@ public sealed class BackupOfCompactedTests : IAsyncLifetime, IDisposable
     public async Task InitializeAsync()
     {
         _node = await BrokerNode.StartAsync();
-        Has(end: 2, StoredFiles.Batch(0, ["deleted later", "stays"]));
+        SetLog(end: 2, StoredFiles.Batch(0, ["deleted later", "stays"]));
         (await BackUpAsync()).Ok();
     }
 
@@ -30,7 +30,7 @@ public sealed class BackupOfCompactedTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Keys_that_were_deleted_between_two_backups_stay_deleted()
     {
-        Has(end: 4, StoredFiles.Batch(1, ["stays"]), StoredFiles.Batch(3, ["new"]));
+        SetLog(end: 4, StoredFiles.Batch(1, ["stays"]), StoredFiles.Batch(3, ["new"]));
 
         (await BackUpAsync()).Ok();
 
@@ -41,9 +41,9 @@ public sealed class BackupOfCompactedTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task The_copy_from_before_is_there_until_the_new_one_is_complete()
+    public async Task Previous_copy_is_kept_until_the_new_one_is_complete()
     {
-        Has(end: 5, StoredFiles.Batch(1, ["stays"]));    // no records follow, although the end offset is higher
+        SetLog(end: 5, StoredFiles.Batch(1, ["stays"]));    // no records follow, although the end offset is higher
 
         var second = await CliRun.OnClockAsync(
             new HeldTimeouts(TimeSpan.FromSeconds(1)),
@@ -59,14 +59,14 @@ public sealed class BackupOfCompactedTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task What_a_killed_backup_has_left_of_a_copy_is_deleted_by_the_next_one()
+    public async Task Partial_copy_of_a_killed_backup_is_deleted_by_the_next_one()
     {
         var left = Directory.CreateDirectory(Path.Combine(Topic, "0@2"));
         var foreign = Directory.CreateDirectory(Path.Combine(Topic, "0@notes"));
         await File.WriteAllTextAsync(Path.Combine(left.FullName, "00000000000000000000.log"), "half a batch");
         var note = Path.Combine(Topic, "0@1", "foo.log");
         await File.WriteAllTextAsync(note, "mine");
-        Has(end: 3, StoredFiles.Batch(2, ["new"]));
+        SetLog(end: 3, StoredFiles.Batch(2, ["new"]));
 
         Assert.Contains($"'{note}' is not part of the backup", (await BackUpAsync()).Ok().Error, StringComparison.Ordinal);
 
@@ -77,19 +77,19 @@ public sealed class BackupOfCompactedTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_topic_that_is_compacted_no_longer_is_copied_anew_once_and_then_goes_on()
+    public async Task Topic_that_is_no_longer_compacted_is_recopied_once_and_then_incrementally()
     {
         _cluster.TopicSettings.Clear();
-        Has(end: 4, StoredFiles.Batch(1, ["stays"]), StoredFiles.Batch(3, ["new"]));
+        SetLog(end: 4, StoredFiles.Batch(1, ["stays"]), StoredFiles.Batch(3, ["new"]));
         Assert.Contains(": 2 records", (await BackUpAsync()).Ok().Output, StringComparison.Ordinal);
-        Has(end: 5, StoredFiles.Batch(4, ["newer"]));
+        SetLog(end: 5, StoredFiles.Batch(4, ["newer"]));
 
         Assert.Contains(": 1 record,", (await BackUpAsync()).Ok().Output, StringComparison.Ordinal);
 
         Assert.Equal(["stays", "new", "newer"], await RestoredAsync());
     }
 
-    private void Has(long end, params byte[][] batches) => _cluster.Records = ([.. batches.SelectMany(batch => batch)], end);
+    private void SetLog(long end, params byte[][] batches) => _cluster.Records = ([.. batches.SelectMany(batch => batch)], end);
 
     private Task<CliRun> BackUpAsync() => CliRun.OfAsync(["backup", _folder.Name, "--groups", "", "--bootstrap", _cluster.Bootstrap]);
 

@@ -6,18 +6,18 @@ namespace ActorBroker.Cli.Tests.Commands;
 /// <summary>Nodes act on the topics of connectors and the schema registry, and protect them by name.</summary>
 public sealed class BackupOfConnectorsTests : IAsyncLifetime
 {
-    private const string Descriptions = "__connect.main.descriptions", Positions = "__connect.main.positions.files.1";
-    private CopyBed _bed = null!;
+    private const string Descriptions = "__connect.main.descriptions", Offsets = "__connect.main.positions.files.1";
+    private BackupFixture _bed = null!;
 
     public async Task InitializeAsync()
     {
-        _bed = await CopyBed.StartAsync();
-        foreach (var topic in new[] { Descriptions, Positions, "__schemas", "orders" }) await _bed.CreateAsync(topic, 1, "a");
+        _bed = await BackupFixture.StartAsync();
+        foreach (var topic in new[] { Descriptions, Offsets, "__schemas", "orders" }) await _bed.CreateAsync(topic, 1, "a");
         (await _bed.BackUpAsync()).Ok();
     }
 
     [Fact]
-    public async Task Connectors_come_back_only_when_they_are_named()
+    public async Task Connectors_are_restored_only_when_they_are_named()
     {
         var restored = (await _bed.RestoreAsync()).Ok();
 
@@ -26,11 +26,11 @@ public sealed class BackupOfConnectorsTests : IAsyncLifetime
 
         (await _bed.RestoreAsync("--topics", "__connect.*")).Ok();
         await _bed.AssertSameAsync(Descriptions);
-        await _bed.AssertSameAsync(Positions);
+        await _bed.AssertSameAsync(Offsets);
     }
 
     [Fact]
-    public async Task A_prefix_does_not_make_ordinary_topics_of_guarded_ones()
+    public async Task Prefix_does_not_turn_protected_topics_into_ordinary_ones()
     {
         (await _bed.RestoreAsync("--prefix", "old-", "--topics", "*")).Ok();
 

@@ -8,15 +8,15 @@ namespace ActorBroker.Cli.Tests.Commands;
 public sealed class BackupOfRetriesTests
 {
     [Fact]
-    public async Task Pending_retries_are_restored_what_was_replayed_stays_so_and_a_retry_topic_needs_its_partner()
+    public async Task Pending_retries_and_replay_marks_are_restored_and_a_retry_topic_needs_its_dead_letter_topic()
     {
-        const string Letters = "billing.dead-letters";
-        await using var bed = await CopyBed.StartAsync();
+        const string DeadLetters = "billing.dead-letters";
+        await using var bed = await BackupFixture.StartAsync();
         await bed.Admin.SetRetriesAsync("billing", RetrySettings.After("1h"));
         await bed.CreateAsync("orders", 1);
-        await bed.AppendAsync(Letters, 0, CompressionCodec.None, "deleted", "a", "b", "c", "d");
-        await bed.Admin.ReplayDeadLettersAsync(Letters, new() { Ids = [new(0, new Offset(0)), new(0, new Offset(2)), new(0, new Offset(3))] }, "orders");
-        await bed.Admin.DeleteRecordsAsync(new(Letters, 0), new Offset(1));
+        await bed.AppendAsync(DeadLetters, 0, CompressionCodec.None, "deleted", "a", "b", "c", "d");
+        await bed.Admin.ReplayDeadLettersAsync(DeadLetters, new() { Ids = [new(0, new Offset(0)), new(0, new Offset(2)), new(0, new Offset(3))] }, "orders");
+        await bed.Admin.DeleteRecordsAsync(new(DeadLetters, 0), new Offset(1));
         (await CliRun.WithInputAsync("x\ny\n", "produce", "billing.retry", "-b", bed.Source.Bootstrap)).Ok();
 
         var backup = (await bed.BackUpAsync()).Ok();
@@ -29,7 +29,7 @@ public sealed class BackupOfRetriesTests
         (await bed.RestoreAsync()).Ok();
 
         await Eventually.GetAsync(
-            () => ActorBroker.Backup.WaitingRecords.CountAsync(bed.TargetAdmin, default), pending => pending.ByTopic?.GetValueOrDefault("billing.retry") == 2);
-        Assert.Equal(["a"u8.ToArray(), "d"u8.ToArray()], await bed.TargetAdmin.ReadDeadLettersAsync(Letters).Select(letter => letter.Value).ToArrayAsync());
+            () => ActorBroker.Backup.PendingDelayedRecords.CountAsync(bed.TargetAdmin, default), pending => pending.ByTopic?.GetValueOrDefault("billing.retry") == 2);
+        Assert.Equal(["a"u8.ToArray(), "d"u8.ToArray()], await bed.TargetAdmin.ReadDeadLettersAsync(DeadLetters).Select(letter => letter.Value).ToArrayAsync());
     }
 }

@@ -9,14 +9,14 @@ namespace ActorBroker.Cli.Tests.Commands;
 
 public sealed class BackupTests : IAsyncLifetime
 {
-    private CopyBed _bed = null!;
+    private BackupFixture _bed = null!;
 
-    public async Task InitializeAsync() => _bed = await CopyBed.StartAsync();
+    public async Task InitializeAsync() => _bed = await BackupFixture.StartAsync();
 
     public async Task DisposeAsync() => await _bed.DisposeAsync();
 
     [Fact]
-    public async Task A_cluster_comes_back_with_records_settings_and_positions()
+    public async Task Records_settings_and_committed_offsets_are_restored()
     {
         await _bed.Admin.CreateTopicAsync(new NewTopic("orders", 3, Configs: new Dictionary<string, string> { ["segment.ms"] = "7654321" }));
         await _bed.CreateAsync("empty", 2);
@@ -41,9 +41,9 @@ public sealed class BackupTests : IAsyncLifetime
         await _bed.AssertSameAsync("empty");
         var settings = (await _bed.TargetAdmin.DescribeConfigsAsync("orders")).Where(setting => !setting.IsDefault).Select(setting => $"{setting.Name}={setting.Value}");
         Assert.Equal(["retention.ms=-1", "segment.ms=7654321"], settings);
-        var positions = await _bed.TargetAdmin.GroupOffsetsAsync("billing");
-        Assert.Equal((new Offset(3), "kept"), (positions[new("orders", 0)].Offset, positions[new("orders", 0)].Metadata));
-        Assert.Equal(new Offset(1), positions[new("orders", 2)].Offset);
+        var committed = await _bed.TargetAdmin.GroupOffsetsAsync("billing");
+        Assert.Equal((new Offset(3), "kept"), (committed[new("orders", 0)].Offset, committed[new("orders", 0)].Metadata));
+        Assert.Equal(new Offset(1), committed[new("orders", 2)].Offset);
         Assert.Contains("nothing is left to restore", (await _bed.RestoreAsync()).Ok().Output, StringComparison.Ordinal);
     }
 
@@ -69,7 +69,7 @@ public sealed class BackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_next_backup_adds_what_is_new_and_says_what_was_deleted_between()
+    public async Task Next_backup_adds_new_records_and_reports_those_deleted_in_between()
     {
         await _bed.CreateAsync("grows", 1, "a");
         (await _bed.BackUpAsync()).Ok();
@@ -89,7 +89,7 @@ public sealed class BackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_topic_made_anew_does_not_replace_the_old_one_which_comes_back_by_its_own_name()
+    public async Task Recreated_topic_keeps_the_old_backup_which_is_restored_by_its_label()
     {
         await _bed.CreateAsync("twice", 1, "old");
         await _bed.CreateAsync("gone", 1, "lost");
@@ -132,7 +132,7 @@ public sealed class BackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_a_topic_has_lost_is_not_pruned()
+    public async Task Backup_of_a_topic_that_lost_records_is_not_pruned()
     {
         await _bed.CreateAsync("short", 1, "a");
         (await _bed.BackUpAsync()).Ok();
@@ -224,7 +224,7 @@ public sealed class BackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Damage_that_comes_after_a_restore_has_begun_is_told_with_the_topics_that_are_unfinished()
+    public async Task Damage_found_after_a_restore_began_is_reported_with_the_unfinished_topics()
     {
         await _bed.CreateAsync("a", 1, "1");
         (await _bed.BackUpAsync()).Ok();
@@ -242,7 +242,7 @@ public sealed class BackupTests : IAsyncLifetime
 
     /// <summary>A batch's CRC does not cover its base offset, by which committed offsets are translated.</summary>
     [Fact]
-    public async Task A_restore_sets_no_position_by_an_offset_that_is_damaged()
+    public async Task Restore_commits_no_offset_from_a_damaged_file()
     {
         await _bed.CreateAsync("a", 1, "1");
         for (var i = 2; i <= 4; i++) await _bed.AppendAsync("a", 0, CompressionCodec.None, $"{i}");
@@ -267,7 +267,7 @@ public sealed class BackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task It_ends_where_the_cluster_ended_when_it_began()
+    public async Task Backup_stops_at_the_end_offsets_of_its_start()
     {
         await _bed.CreateAsync("busy", 1, "before");
         using var held = _bed.Source.Faults.Refuse(ApiKey.Fetch, ErrorCode.NotLeaderOrFollower, topic: "busy");
@@ -298,7 +298,7 @@ public sealed class BackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task When_only_the_settings_are_missing_nothing_else_is_touched_any_more()
+    public async Task Restore_that_lacks_only_settings_changes_nothing_else()
     {
         await _bed.CreateAsync("a", 1, "1", "2");
         await _bed.Admin.AlterConfigsAsync("a", new Dictionary<string, string> { ["retention.ms"] = "123456789" });
@@ -317,7 +317,7 @@ public sealed class BackupTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_restore_does_not_go_on_when_the_backup_has_lost_its_beginning()
+    public async Task Restore_does_not_resume_after_the_backups_start_was_pruned()
     {
         await _bed.CreateAsync("a", 1, "1");
         await _bed.Admin.AlterGroupOffsetsAsync("busy", new Dictionary<TopicPartition, Offset> { [new("a", 0)] = new(1) });

@@ -9,7 +9,7 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     private const string Small = "--scale 0.001 --duration 60";    // a run ends by its size, even on a slow machine
 
     [Fact]
-    public async Task All_loads_give_a_figure_for_each_broker()
+    public async Task All_loads_give_a_result_for_each_broker()
     {
         var lines = (await RunAsync($"bench suite --peer a={broker.Bootstrap} --peer b={broker.Bootstrap} --runs 1 {Small}")).Ok().Lines;
 
@@ -34,7 +34,7 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     }
 
     [Fact]
-    public async Task Each_run_says_who_was_before_it()
+    public async Task Each_run_names_the_broker_that_preceded_it()
     {
         var lines = (await RunAsync($"bench suite --peer a={broker.Bootstrap} --peer b={broker.Bootstrap} --loads one-in-flight --runs 2 --json {Small}")).Ok().Json;
 
@@ -43,7 +43,7 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     }
 
     [Fact]
-    public async Task A_broker_that_is_not_there_ends_the_suite() =>
+    public async Task Unreachable_broker_ends_the_suite() =>
         Assert.Contains("no broker answers", (await RunAsync($"bench suite --peer x=127.0.0.1:1 {Small}")).FailedWith(1).Error, StringComparison.Ordinal);
 
     [Theory]
@@ -68,7 +68,7 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
     [InlineData("--peer a=127.0.0.1:1x", "--peer a: '127.0.0.1:1x' is not HOST:PORT")]
     [InlineData("--bootstrap 9092", "--bootstrap '9092' is not HOST:PORT")]
     [InlineData("--scale 0", "--scale 0 is not a number above 0")]
-    public async Task What_cannot_be_measured_is_refused(string options, string message) =>
+    public async Task Invalid_options_are_usage_errors(string options, string message) =>
         Assert.Contains(message, (await RunAsync($"bench suite {options}")).FailedWith(2).Error, StringComparison.Ordinal);
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class BenchSuiteTests(BrokerFixture broker) : IClassFixture<Broker
 
     private static Task<CliRun> RunAsync(string line) => CliRun.OfAsync(line.Split(' '));
 
-    private static double Rate(JsonElement figures) => figures.GetProperty("requestsPerSecond").GetDouble();
+    private static double Rate(JsonElement metrics) => metrics.GetProperty("requestsPerSecond").GetDouble();
 
     private async Task<string[]> BenchTopicsAsync() =>
         [.. (await broker.RunAsync("topics", "list", "--json")).Ok().Json.Select(topic => topic.GetProperty("topic").GetString()!).Where(name => name.StartsWith("bench-", StringComparison.Ordinal))];

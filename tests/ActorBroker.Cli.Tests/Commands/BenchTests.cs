@@ -35,7 +35,7 @@ public sealed class BenchTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
     }
 
     [Fact]
-    public async Task Each_run_has_a_temporary_topic_of_its_own()
+    public async Task Each_run_has_a_fresh_temporary_topic()
     {
         var runs = (await RunAsync("bench produce --records 20 --runs 3 --json")).Ok().Json.Take(3).ToArray();
 
@@ -110,9 +110,9 @@ public sealed class BenchTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
     }
 
     [Fact]
-    public async Task Connections_that_get_no_answer_are_counted_as_failed()
+    public async Task Connections_without_a_response_are_counted_as_failed()
     {
-        await using var proxy = new CuttingProxy(answer => answer % 4 == 0);
+        await using var proxy = new CuttingProxy(response => response % 4 == 0);
         proxy.Forward(int.Parse(broker.Bootstrap.Split(':')[1]));
 
         var run = await CliRun.OfAsync([.. "bench connections --connections 20 --duration 0 --json --bootstrap".Split(' '), proxy.Bootstrap]);
@@ -123,7 +123,7 @@ public sealed class BenchTests(BrokerFixture broker) : IClassFixture<BrokerFixtu
     }
 
     [Fact]
-    public async Task An_error_of_the_broker_ends_the_run_by_its_name()
+    public async Task Broker_error_ends_the_run_and_is_named()
     {
         var run = (await RunAsync("bench produce --records 5 --record-size 3m")).FailedWith(1);
 

@@ -29,7 +29,7 @@ public sealed class BootstrapAddressesTests
     [InlineData("a:-1")]
     [InlineData("[::1")]
     [InlineData("[::1]9092")]
-    public void What_is_no_address_is_refused_with_its_text(string text)
+    public void Invalid_address_is_rejected_with_its_text(string text)
     {
         var refused = Assert.Throws<UsageException>(() => BootstrapAddresses.Parse(text));
         Assert.Contains($"'{text}'", refused.Message, StringComparison.Ordinal);

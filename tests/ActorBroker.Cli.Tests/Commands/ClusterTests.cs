@@ -25,7 +25,7 @@ public sealed class ClusterTests
     [Theory]
     [InlineData("cluster nodes")]
     [InlineData("cluster describe")]
-    public async Task Without_a_majority_the_cluster_is_shown_with_a_warning_that_this_may_be_past(string command)
+    public async Task Without_a_quorum_the_cluster_is_shown_with_a_staleness_warning(string command)
     {
         await using var cluster = Orders();
         Assert.Empty((await cluster.RunAsync(command)).Ok().Error);
@@ -50,10 +50,10 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task The_cluster_is_described_with_its_quorum_and_what_is_offline_or_moves()
+    public async Task Describe_shows_the_quorum_offline_partitions_and_reassignments()
     {
         await using var cluster = Orders();
-        cluster.Moves[("orders", 1)] = 1;
+        cluster.Reassignments[("orders", 1)] = 1;
         cluster.Lagging[("orders", 0)] = 2;
 
         var text = (await cluster.RunAsync("cluster describe")).Ok().Output;
@@ -67,11 +67,11 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task The_description_says_what_a_person_has_to_do()
+    public async Task Describe_gives_the_operator_advice()
     {
         await using var cluster = Orders();
         cluster.Replicated[("orders", 0)] = [1, 2];
-        cluster.Moves[("orders", 0)] = -1;
+        cluster.Reassignments[("orders", 0)] = -1;
 
         var text = (await cluster.RunAsync("cluster describe")).Ok().Output;
         var json = (await cluster.RunAsync("cluster describe --json")).Ok().Json.Single();
@@ -85,7 +85,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task A_topic_is_described_when_a_partition_does_not_answer()
+    public async Task Topic_is_described_when_a_partition_does_not_respond()
     {
         await using var cluster = new FakeCluster { Partitions = { [("orders", 0)] = 1, [("orders", 1)] = 1, [("orders", 2)] = 3 }, Silent = { ("orders", 1) }, Records = ([], 5) };
 
@@ -98,7 +98,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task What_is_given_up_is_said()
+    public async Task Accepted_data_loss_is_reported()
     {
         await using var cluster = Orders();
         cluster.Loss = "1 partition restarts empty (orders-2)";
@@ -113,7 +113,7 @@ public sealed class ClusterTests
     public async Task The_description_is_one_object_for_scripts()
     {
         await using var cluster = Orders();
-        cluster.Moves[("orders", 1)] = 1;
+        cluster.Reassignments[("orders", 1)] = 1;
         cluster.Lagging[("orders", 0)] = 2;
 
         var json = (await cluster.RunAsync("cluster describe --json")).Ok().Json.Single();
@@ -129,7 +129,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task A_broker_that_knows_neither_quorum_nor_moves_nor_its_nodes_states_is_described_all_the_same()
+    public async Task Broker_without_quorum_reassignment_and_cluster_APIs_is_still_described()
     {
         await using var cluster = Orders();
         cluster.Missing.UnionWith([ApiKey.DescribeQuorum, ApiKey.ListPartitionReassignments, ApiKey.AlterPartitionReassignments, ApiKey.DescribeCluster, ApiKey.DescribeConfigs]);
@@ -142,7 +142,7 @@ public sealed class ClusterTests
     public async Task The_image_has_everything()
     {
         await using var cluster = Orders();
-        cluster.Moves[("orders", 0)] = 2;
+        cluster.Reassignments[("orders", 0)] = 2;
 
         var text = (await cluster.RunAsync("cluster image")).Ok().Output;
         var json = (await cluster.RunAsync("cluster image --json")).Ok().Json.Single();
@@ -158,7 +158,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task A_node_is_drained_and_used_again()
+    public async Task Node_is_drained_and_returned_to_service()
     {
         await using var cluster = Orders();
         Assert.Equal("draining node 1\n", (await cluster.RunAsync("cluster drain 1")).Ok().Output);
@@ -204,15 +204,15 @@ public sealed class ClusterTests
     [Theory]
     [InlineData("cluster remove 3 --wait", "removed node 3\n", false)]
     [InlineData("cluster remove 3 --accept-loss", "removing node 3\n", true)]
-    public async Task A_node_that_does_not_come_back_is_removed(string line, string said, bool mayLoseData)
+    public async Task A_node_that_does_not_come_back_is_removed(string line, string expected, bool mayLoseData)
     {
         await using var cluster = Orders();
-        Assert.Equal(said, (await cluster.RunAsync(line)).Ok().Output);
+        Assert.Equal(expected, (await cluster.RunAsync(line)).Ok().Output);
         Assert.Equal(mayLoseData, cluster.Removed[3]);
     }
 
     [Fact]
-    public async Task What_would_be_lost_with_a_node_is_said_instead()
+    public async Task Decommission_that_would_lose_data_is_refused_with_the_loss()
     {
         await using var cluster = Orders();
         cluster.Refusal = (ErrorCode.InvalidRequest, "Without node 3, 1 partition restarts empty (orders-2)");
@@ -231,15 +231,15 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task A_topic_moves_as_a_whole_except_for_what_is_there()
+    public async Task Reassigning_a_topic_skips_partitions_that_are_already_in_place()
     {
         await using var cluster = Orders();
         Assert.Equal("moving to node 1: orders-1, orders-2\n", (await cluster.RunAsync("topics move orders --to 1")).Ok().Output);
-        Assert.Equal([("orders", 1), ("orders", 2)], cluster.Moves.Keys.Order());
+        Assert.Equal([("orders", 1), ("orders", 2)], cluster.Reassignments.Keys.Order());
     }
 
     [Fact]
-    public async Task One_partition_moves_and_the_call_waits_for_it()
+    public async Task Reassignment_of_one_partition_can_be_awaited()
     {
         await using var cluster = Orders();
         Assert.Equal("moved to node 2: orders-0\n", (await cluster.RunAsync("topics move orders-0 --to 2 --wait")).Ok().Output);
@@ -248,7 +248,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task A_topic_gets_another_number_of_replicas_and_moves_with_all_of_them()
+    public async Task Replication_factor_changes_and_a_reassignment_must_name_all_replicas()
     {
         await using var cluster = Orders();
         Assert.Equal("changed topic orders: replication factor 2\n", (await cluster.RunAsync("topics alter orders --replication-factor 2 --wait")).Ok().Output);
@@ -262,14 +262,14 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task A_drained_node_may_keep_what_all_others_have()
+    public async Task Drained_node_keeps_partitions_that_all_other_nodes_have()
     {
         await using var cluster = new FakeCluster { Partitions = { [("orders", 0)] = 2 }, Replicated = { [("orders", 0)] = [2, 1] } };
         Assert.Equal("drained node 2: it leads nothing, and keeps 1 partition that every other node has as well\n", (await cluster.RunAsync("cluster drain 2 --wait")).Ok().Output);
     }
 
     [Fact]
-    public async Task A_topic_that_is_called_like_a_partition_is_meant_first()
+    public async Task Topic_name_takes_precedence_over_a_partition_name()
     {
         await using var cluster = Orders();
         var json = (await cluster.RunAsync("topics move orders-1 --to 1 --json")).Ok().Json.Single();
@@ -284,32 +284,32 @@ public sealed class ClusterTests
             "all of it is on node 2 already; for partition 1 of topic orders say `orders --partition 1`\n",
             (await cluster.RunAsync("topics move orders-1 --to 2")).Ok().Output);
         Assert.Equal("moving to node 3: orders-1\n", (await cluster.RunAsync("topics move orders --partition 1 --to 3")).Ok().Output);
-        Assert.Equal([("orders", 1)], cluster.Moves.Keys);
+        Assert.Equal([("orders", 1)], cluster.Reassignments.Keys);
         Assert.Equal("returned to automatic placement: orders-1\n", (await cluster.RunAsync("topics move orders --partition 1 --cancel")).Ok().Output);
         Assert.Contains("'orders-1' has no partition 1: it has 1", (await cluster.RunAsync("topics move orders-1 --partition 1 --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Contains("topic 'orders-2' does not exist", (await cluster.RunAsync("topics move orders-2 --partition 1 --to 1")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_move_that_somebody_ends_is_not_taken_for_done()
+    public async Task Cancelled_reassignment_is_not_reported_as_complete()
     {
         await using var cluster = Orders();
-        cluster.LosesMoves = true;
+        cluster.LosesReassignments = true;
         Assert.Contains("not moved to node 2: orders-0", (await cluster.RunAsync("topics move orders-0 --to 2 --wait")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Moves_are_stopped()
+    public async Task Reassignments_are_cancelled()
     {
         await using var cluster = Orders();
-        cluster.Moves[("orders", 2)] = 1;
+        cluster.Reassignments[("orders", 2)] = 1;
         Assert.Equal("returned to automatic placement: orders-2\n", (await cluster.RunAsync("topics move orders --cancel")).Ok().Output);
-        Assert.Empty(cluster.Moves);
+        Assert.Empty(cluster.Reassignments);
         Assert.Contains("topic 'orders' has no reassignment in progress", (await cluster.RunAsync("topics move orders --cancel")).FailedWith(1).Error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task What_cannot_move_is_named()
+    public async Task Invalid_reassignment_is_reported()
     {
         await using var cluster = Orders();
         Assert.Contains("topic 'nowhere' does not exist", (await cluster.RunAsync("topics move nowhere --to 1")).FailedWith(1).Error, StringComparison.Ordinal);

@@ -5,7 +5,7 @@ namespace ActorBroker.Cli.Tests.Commands;
 public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<BrokerFixture>
 {
     [Fact]
-    public async Task Letters_are_listed_and_shown_and_their_text_does_no_harm()
+    public async Task Dead_letters_are_listed_and_shown_with_control_characters_escaped()
     {
         (await broker.RunAsync("topics", "create", "shown-dead-letters")).Ok();
         await WriteAsync("shown-dead-letters", "alice:one\nbob:two\n", "no \u001b[2Jstock", "--header", "trace=7", "--header", "dead-letter.exception=Boom\n   at Book()");
@@ -36,7 +36,7 @@ public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<Broke
     }
 
     [Fact]
-    public async Task Each_letter_is_replayed_once_whether_edited_chosen_or_with_all()
+    public async Task Each_dead_letter_is_replayed_once_whether_edited_selected_or_with_all()
     {
         (await broker.RunAsync("topics", "create", "orders", "--partitions", "2")).Ok();
         (await broker.RunAsync("topics", "create", "sink-dead-letters")).Ok();
@@ -66,7 +66,7 @@ public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<Broke
     }
 
     [Fact]
-    public async Task A_groups_retries_are_set_and_shown_and_its_letters_go_back_to_it_alone()
+    public async Task Groups_retries_are_configured_and_its_dead_letters_are_replayed_only_to_it()
     {
         Assert.Contains("has no retries", (await broker.RunAsync("groups", "retry", "billing")).FailedWith(1).Error, StringComparison.Ordinal);
         Assert.Contains("not a list", (await broker.RunAsync("groups", "retry", "billing", "--delays", "soon")).FailedWith(2).Error, StringComparison.Ordinal);
@@ -84,7 +84,7 @@ public sealed class DeadLettersTests(BrokerFixture broker) : IClassFixture<Broke
     }
 
     [Fact]
-    public async Task A_topic_of_another_name_has_letters_only_if_its_records_say_so()
+    public async Task Topic_of_another_name_counts_only_if_its_records_are_dead_letters()
     {
         (await broker.RunAsync("topics", "create", "plain")).Ok();
         (await broker.RunAsync("topics", "create", "rejects")).Ok();

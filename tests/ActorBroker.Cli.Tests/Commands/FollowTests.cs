@@ -41,7 +41,7 @@ public sealed class FollowTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     }
 
     [Fact]
-    public async Task A_group_goes_on_where_it_stopped()
+    public async Task Group_resumes_from_its_committed_offsets()
     {
         var topic = await broker.NewTopicAsync();
         (await broker.RunAsync("a\nb\nc\n", ["produce", topic])).Ok();
@@ -57,7 +57,7 @@ public sealed class FollowTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     }
 
     [Fact]
-    public async Task A_group_whose_next_records_are_deleted_goes_on_behind_them_and_says_so()
+    public async Task Group_whose_next_records_were_deleted_resumes_at_the_log_start_with_a_warning()
     {
         var topic = await broker.NewTopicAsync();
         (await broker.RunAsync("a\nb\nc\n", ["produce", topic])).Ok();
@@ -90,7 +90,7 @@ public sealed class FollowTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     }
 
     [Fact]
-    public async Task Following_a_broker_that_has_gone_ends_with_a_word()
+    public async Task Following_a_stopped_broker_ends_with_an_error()
     {
         using var output = new WatchedStream();
         using var error = new StringWriter();

@@ -32,7 +32,7 @@ public sealed class GroupsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     }
 
     [Fact]
-    public async Task A_partition_that_nobody_leads_hides_nothing_of_the_others()
+    public async Task Partition_without_a_leader_does_not_hide_the_others()
     {
         await using var cluster = new FakeCluster
         {
@@ -76,7 +76,7 @@ public sealed class GroupsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     [Theory]
     [InlineData(GroupProtocol.Classic, "classic")]
     [InlineData(GroupProtocol.Consumer, "consumer")]
-    public async Task A_group_shows_its_type_and_who_reads_what_also_before_the_first_commit(GroupProtocol protocol, string type)
+    public async Task Group_shows_its_type_and_assignments_even_before_the_first_commit(GroupProtocol protocol, string type)
     {
         var (topic, group) = (await broker.NewTopicAsync(2), $"shown-{type}");
         (await broker.RunAsync("a\n", ["produce", topic, "--partition", "1"])).Ok();

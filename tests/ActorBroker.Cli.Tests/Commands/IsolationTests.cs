@@ -13,7 +13,7 @@ public sealed class IsolationTests
     [Theory]
     [InlineData("uncommitted", "lost kept plain late ")]
     [InlineData("committed", "kept plain late ")]
-    public async Task Records_of_aborted_transactions_are_left_out_where_only_committed_ones_are_asked_for(string isolation, string expected)
+    public async Task Read_committed_skips_aborted_records(string isolation, string expected)
     {
         byte[][] batches =
         [

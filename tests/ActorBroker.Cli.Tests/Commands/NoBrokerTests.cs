@@ -17,7 +17,7 @@ public sealed class NoBrokerTests
     [InlineData("cluster describe")]
     [InlineData("bench produce")]
     [InlineData("bench connections")]
-    public async Task Without_a_broker_the_message_says_where_none_answers_and_what_to_do(string line)
+    public async Task Without_a_broker_the_error_names_the_address_and_the_remedy(string line)
     {
         using var taken = new Socket(SocketType.Stream, ProtocolType.Tcp);
         taken.Bind(new IPEndPoint(IPAddress.Loopback, 0));    // bound, but not listening
@@ -35,7 +35,7 @@ public sealed class NoBrokerTests
     [InlineData("groups delete -odd")]
     [InlineData("produce t --key-separator --- --null-value -x")]
     [InlineData("groups reset-offsets g --by -1 --topic=--odd")]
-    public async Task Names_and_values_with_dashes_get_as_far_as_asking_for_a_broker(string line)
+    public async Task Names_and_values_with_dashes_are_parsed(string line)
     {
         var run = (await CliRun.OfAsync(["--bootstrap", "127.0.0.1:1", .. line.Split(' ')])).FailedWith(1);
 
@@ -43,7 +43,7 @@ public sealed class NoBrokerTests
     }
 
     [Fact]
-    public async Task Who_listens_and_says_nothing_is_no_broker_or_wants_TLS()
+    public async Task Silent_listener_suggests_a_non_Kafka_or_TLS_port()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -54,7 +54,7 @@ public sealed class NoBrokerTests
     }
 
     [Fact]
-    public async Task What_listens_there_but_speaks_something_else_is_named()
+    public async Task Listener_with_another_protocol_is_reported()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

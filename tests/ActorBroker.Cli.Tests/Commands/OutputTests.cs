@@ -8,7 +8,7 @@ public sealed class OutputTests(BrokerFixture broker) : IClassFixture<BrokerFixt
 {
     /// <summary>Runs the real program, because it is the console's stream that hides a broken pipe (and still does on Windows).</summary>
     [Fact]
-    public async Task Following_ends_when_nobody_reads_any_more()
+    public async Task Following_ends_on_a_broken_pipe()
     {
         if (OperatingSystem.IsWindows()) return;
         var topic = await broker.NewTopicAsync();
@@ -60,7 +60,7 @@ public sealed class OutputTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     [Theory]
     [InlineData("--help")]
     [InlineData("topics list")]
-    public async Task What_cannot_be_written_is_a_failure(string line)
+    public async Task Output_error_fails_the_command(string line)
     {
         using var error = new StringWriter();
         using var full = new FullStream();

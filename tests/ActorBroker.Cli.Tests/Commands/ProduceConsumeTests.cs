@@ -26,7 +26,7 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     }
 
     [Fact]
-    public async Task Lines_come_back_as_they_went()
+    public async Task Lines_round_trip()
     {
         var topic = await broker.NewTopicAsync();
 
@@ -62,7 +62,7 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     }
 
     [Fact]
-    public async Task Bytes_that_are_no_text_survive()
+    public async Task Binary_values_round_trip()
     {
         var topic = await broker.NewTopicAsync();
         (await broker.RunAsync(Binary, ["produce", topic])).Ok();
@@ -124,7 +124,7 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     }
 
     [Fact]
-    public async Task Produce_tells_scripts_where_the_batches_went()
+    public async Task Produce_prints_the_batches_offsets_as_JSON()
     {
         var topic = await broker.NewTopicAsync(partitions: 2);
         var json = (await broker.RunAsync("a\nb\nc\n", ["produce", topic, "--partition", "1", "--json"])).Ok().Json;
@@ -137,7 +137,7 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     }
 
     [Fact]
-    public async Task Reading_begins_where_it_is_told_and_stops_after_the_count()
+    public async Task Consume_starts_at_the_given_offset_and_stops_after_the_count()
     {
         var topic = await broker.NewTopicAsync();
         (await broker.RunAsync("a\nb\nc\nd\ne\n", ["produce", topic])).Ok();
@@ -175,7 +175,7 @@ public sealed class ProduceConsumeTests(BrokerFixture broker) : IClassFixture<Br
     [Theory]
     [InlineData("produce")]
     [InlineData("consume")]
-    public async Task A_partition_that_does_not_exist_is_a_wrong_call(string command)
+    public async Task Missing_partition_is_a_usage_error(string command)
     {
         var topic = await broker.NewTopicAsync(partitions: 2);
         var run = (await broker.RunAsync("x\n", [command, topic, "--partition", "2"])).FailedWith(2);

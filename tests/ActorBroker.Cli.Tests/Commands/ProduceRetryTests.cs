@@ -6,9 +6,9 @@ namespace ActorBroker.Cli.Tests.Commands;
 public sealed class ProduceRetryTests
 {
     [Fact]
-    public async Task Answers_that_get_lost_make_no_duplicates_and_no_holes()
+    public async Task Lost_responses_cause_no_duplicates_and_no_gaps()
     {
-        await using var proxy = new CuttingProxy(answer => answer is 12 or 17 or 18 or 40 or 71);
+        await using var proxy = new CuttingProxy(response => response is 12 or 17 or 18 or 40 or 71);
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = [$"broker.kafka.advertised-port={proxy.Port}"] });
         proxy.Forward(node.KafkaPort);
         (await CliRun.OfAsync("topics", "create", "lossy", "--partitions", "2", "--bootstrap", node.Bootstrap)).Ok();
@@ -28,14 +28,14 @@ public sealed class ProduceRetryTests
     }
 
     [Fact]
-    public async Task When_no_answer_ever_comes_the_delivery_timeout_ends_it()
+    public async Task Delivery_timeout_ends_a_produce_without_responses()
     {
-        var answersLeft = int.MaxValue;
-        await using var proxy = new CuttingProxy(_ => Interlocked.Decrement(ref answersLeft) < 0);
+        var responsesLeft = int.MaxValue;
+        await using var proxy = new CuttingProxy(_ => Interlocked.Decrement(ref responsesLeft) < 0);
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = [$"broker.kafka.advertised-port={proxy.Port}"] });
         proxy.Forward(node.KafkaPort);
         (await CliRun.OfAsync("topics", "create", "silent", "--bootstrap", node.Bootstrap)).Ok();
-        answersLeft = 6;    // two responses on each of three connections; the first batch gets none
+        responsesLeft = 6;    // two responses on each of three connections; the first batch gets none
 
         var run = (await CliRun.WithInputAsync("a\n", "produce", "silent", "--delivery-timeout", "1", "--bootstrap", proxy.Bootstrap)).FailedWith(1);
 

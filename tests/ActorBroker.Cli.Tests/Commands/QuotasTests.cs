@@ -29,7 +29,7 @@ public sealed class QuotasTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     [InlineData("set host=a producer_byte_rate=1", 1, "has no quotas")]
     [InlineData("set client-id=a producer_byte_rate=fast", 2, "producer_byte_rate: 'fast' is not a number")]
     [InlineData("set client-id=a producer_byte_rate", 2, "is not NAME=VALUE")]
-    public async Task What_cannot_be_done_is_said(string command, int exitCode, string message) =>
+    public async Task Invalid_quota_command_is_reported(string command, int exitCode, string message) =>
         Assert.Contains(message, (await RunAsync(command)).FailedWith(exitCode).Error, StringComparison.Ordinal);
 
     private Task<CliRun> RunAsync(string command) => broker.RunAsync(["quotas", .. command.Split(' ')]);

@@ -19,7 +19,7 @@ public sealed class SecurityTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_is_closed_from_its_first_start_and_opened_right_by_right()
+    public async Task Node_is_secured_from_its_first_start_and_permissions_are_granted_one_by_one()
     {
         var made = (await CliRun.OfAsync("security", "init", _folder["closed"], "--json")).Ok().Json[0];
         var administrator = made.GetProperty("client").GetString()!;
@@ -94,7 +94,7 @@ public sealed class SecurityTests : IDisposable
     }
 
     [Fact]
-    public async Task What_cannot_be_is_said_and_nothing_is_written_over()
+    public async Task Invalid_input_is_rejected_and_no_file_is_overwritten()
     {
         (await CliRun.OfAsync("security", "init", _folder["closed"], "--node", "a.example.com", "--node", "b.example.com")).Ok();
         Assert.Contains("is not empty", (await CliRun.OfAsync("security", "init", _folder["closed"])).FailedWith(1).Error, StringComparison.Ordinal);

@@ -17,11 +17,11 @@ public sealed class ShareGroupsTests(BrokerFixture broker) : IClassFixture<Broke
         var options = new ShareConsumerOptions<string, string> { GroupId = "q", Topics = [topic] };
         await using (var consumer = BrokerClient.Get(system).CreateShareConsumer(options))
         {
-            using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-            await consumer.ReceiveAsync(patience.Token);
+            using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+            await consumer.ReceiveAsync(timeout.Token);
             for (var i = 1; i < 100; i++)
             {
-                (await consumer.ReceiveAsync(patience.Token))!.Accept();
+                (await consumer.ReceiveAsync(timeout.Token))!.Accept();
             }
 
             Assert.True(await consumer.CommitAsync());

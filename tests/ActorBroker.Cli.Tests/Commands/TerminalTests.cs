@@ -15,11 +15,11 @@ public sealed class TerminalTests(BrokerFixture broker) : IClassFixture<BrokerFi
     [InlineData(false, "TERM=xterm", false)]
     [InlineData(false, "TERM=xterm FORCE_COLOR=1", true)]
     [InlineData(false, "FORCE_COLOR=1 NO_COLOR=1", false)]
-    public void Colours_are_for_a_person_who_wants_them(bool isTerminal, string variables, bool isOn)
+    public void Colours_follow_the_terminal_and_the_environment(bool isTerminal, string variables, bool isOn)
     {
         var environment = variables.Split(' ').Select(each => each.Split('=')).ToDictionary(each => each[0], each => each[1]);
 
-        Assert.Equal(isOn, Palette.Of(isTerminal && Screen.AreEscapesObeyed(environment.GetValueOrDefault), environment.GetValueOrDefault).IsOn);
+        Assert.Equal(isOn, Palette.Of(isTerminal && Screen.SupportsEscapes(environment.GetValueOrDefault), environment.GetValueOrDefault).IsOn);
     }
 
     [Fact]
@@ -33,21 +33,21 @@ public sealed class TerminalTests(BrokerFixture broker) : IClassFixture<BrokerFi
     }
 
     [Fact]
-    public void A_line_is_cut_by_what_is_seen_of_it() => Assert.Equal("a\e[1;31mmo\e[0m", Palette.Clip("a\e[1;31mmore\e[0m and more", 3));
+    public void Line_is_clipped_by_its_visible_width() => Assert.Equal("a\e[1;31mmo\e[0m", Palette.Clip("a\e[1;31mmore\e[0m and more", 3));
 
     [Fact]
-    public async Task Top_tells_a_pipe_of_one_interval_and_draws_on_a_screen_until_q()
+    public async Task Top_prints_one_interval_to_a_pipe_and_draws_on_a_terminal_until_q()
     {
         var topic = await broker.NewTopicAsync();
         (await broker.RunAsync("a\nb\nc\n", ["produce", topic])).Ok();
         (await broker.RunAsync("consume", topic, "--group", "watched", "--count", "1")).Ok();
         var keys = new Queue<char?>([null, 'x', 'q']);
 
-        var told = (await broker.RunAsync("top", "--json", "--match", "watched", "--timeout", "600")).Ok().Json.Single();
+        var printed = (await broker.RunAsync("top", "--json", "--match", "watched", "--timeout", "600")).Ok().Json.Single();
         var drawn = await OnScreenAsync(keys.Dequeue, "top");
 
-        Assert.Equal((2, 0), (told.GetProperty("groups")[0].GetProperty("lag").GetInt64(), told.GetProperty("topics").GetArrayLength()));
-        Assert.Equal(0, told.GetProperty("nodes")[0].GetProperty("bytesInPerSecond").GetDouble());
+        Assert.Equal((2, 0), (printed.GetProperty("groups")[0].GetProperty("lag").GetInt64(), printed.GetProperty("topics").GetArrayLength()));
+        Assert.Equal(0, printed.GetProperty("nodes")[0].GetProperty("bytesInPerSecond").GetDouble());
         Assert.Matches($"(?s)^\e\\[\\?1049h.*watched +{topic}.*\e\\[\\?25h\e\\[\\?1049l$", drawn);
     }
 
@@ -64,7 +64,7 @@ public sealed class TerminalTests(BrokerFixture broker) : IClassFixture<BrokerFi
     [InlineData("cluster drain :", "1")]
     [InlineData("completion :f", "fish")]
     [InlineData("backup :", "")]
-    public async Task A_shell_is_told_what_may_come_next(string words, string names)
+    public async Task Completion_offers_the_possible_next_words(string words, string names)
     {
         if (!(await broker.RunAsync("topics", "list")).Output.Contains("completed", StringComparison.Ordinal))
         {
@@ -80,7 +80,7 @@ public sealed class TerminalTests(BrokerFixture broker) : IClassFixture<BrokerFi
     }
 
     [Fact]
-    public async Task A_cluster_that_does_not_answer_writes_nothing_to_a_prompt()
+    public async Task Completion_prints_nothing_if_the_cluster_is_unreachable()
     {
         var run = (await CliRun.OfAsync("__complete", "consume", "-b", "no address", ":")).Ok();
 

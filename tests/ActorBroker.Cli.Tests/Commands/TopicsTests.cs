@@ -11,8 +11,8 @@ public sealed class TopicsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
         Assert.Equal("created topic life: 3 partitions, replication factor 1\n", created.Output);
 
         var listed = (await broker.RunAsync("topics", "list", "--json")).Ok();
-        var life = listed.Json.Single(topic => topic.GetProperty("topic").GetString() == "life");
-        Assert.Equal(3, life.GetProperty("partitions").GetInt32());
+        var generation = listed.Json.Single(topic => topic.GetProperty("topic").GetString() == "life");
+        Assert.Equal(3, generation.GetProperty("partitions").GetInt32());
 
         var described = (await broker.RunAsync("topics", "describe", "life")).Ok();
         Assert.Contains("topic life: 3 partitions", described.Output, StringComparison.Ordinal);
@@ -55,7 +55,7 @@ public sealed class TopicsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     }
 
     [Fact]
-    public async Task Settings_change_and_go_back()
+    public async Task Settings_are_changed_and_reset()
     {
         var topic = await broker.NewTopicAsync();
         (await broker.RunAsync("topics", "alter", topic, "--config", "retention.ms=1234567")).Ok();
@@ -77,7 +77,7 @@ public sealed class TopicsTests(BrokerFixture broker) : IClassFixture<BrokerFixt
     }
 
     [Fact]
-    public async Task A_name_that_is_taken_is_refused_unless_that_is_fine()
+    public async Task Existing_name_is_refused_without_if_not_exists()
     {
         var topic = await broker.NewTopicAsync();
 

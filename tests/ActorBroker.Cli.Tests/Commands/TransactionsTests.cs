@@ -28,7 +28,7 @@ public sealed class TransactionsTests(BrokerFixture broker) : IClassFixture<Brok
 
     /// <summary>Its coordinator's data is lost.</summary>
     [Fact]
-    public async Task A_transaction_that_nobody_will_end_is_found_and_aborted()
+    public async Task Hanging_transaction_is_found_and_aborted()
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { DataFolder = folder["node"] };

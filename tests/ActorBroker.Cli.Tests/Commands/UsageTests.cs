@@ -51,7 +51,7 @@ public sealed class UsageTests
     [InlineData("bench consume --rate 5", "--rate")]
     [InlineData("bench latency --record-size 10", "--record-size 10 is too small")]
     [InlineData("bench connections --connections 0", "--connections 0")]
-    public async Task A_wrong_call_ends_with_2_and_says_what_is_wrong(string line, string named)
+    public async Task Usage_error_exits_with_2_and_names_the_problem(string line, string named)
     {
         var run = await CliRun.OfAsync(line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
 

@@ -13,7 +13,7 @@ namespace ActorBroker.Cli.Tests.Doctor;
 public sealed class DoctorTests
 {
     [Fact]
-    public async Task What_it_finds_on_a_node_is_gone_after_the_commands_that_it_names()
+    public async Task Suggested_commands_resolve_the_findings()
     {
         await using var node = await BrokerNode.StartAsync();
         Assert.StartsWith("1 node, 0 topics, 0 groups: ", (await RunAsync("doctor")).Ok().Lines[^1], StringComparison.Ordinal);
@@ -25,11 +25,11 @@ public sealed class DoctorTests
         (await RunAsync("groups retry billing --delays 1s")).Ok();
         (await RunAsync("topics delete billing.dead-letters")).Ok();
 
-        var sick = await RunAsync("doctor --json");
+        var unhealthy = await RunAsync("doctor --json");
 
-        Assert.Equal((1, ""), (sick.ExitCode, sick.Error));
-        Assert.Equal(["problem no-dead-letter-topic", "problem min-in-sync-unreachable", "advice nobody-reads"], KindsOf(sick));
-        foreach (var finding in FindingsOf(sick)) (await CliRun.OfAsync(finding.GetProperty("command").GetString()!.Split(' ')[1..])).Ok();
+        Assert.Equal((1, ""), (unhealthy.ExitCode, unhealthy.Error));
+        Assert.Equal(["problem no-dead-letter-topic", "problem min-in-sync-unreachable", "advice nobody-reads"], KindsOf(unhealthy));
+        foreach (var finding in FindingsOf(unhealthy)) (await CliRun.OfAsync(finding.GetProperty("command").GetString()!.Split(' ')[1..])).Ok();
         Assert.Empty(KindsOf((await RunAsync("doctor --json")).Ok()));
 
         await admin.AlterGroupOffsetsAsync("it's late", new Dictionary<TopicPartition, Offset> { [new("orders", 0)] = Offset.Zero });
@@ -54,11 +54,11 @@ public sealed class DoctorTests
     [InlineData(2, "123", "123", 1, "leader-not-preferred: topics elect t")]
     [InlineData(1, "123", "123", 3, "min-in-sync-all: topics alter t --config min.insync.replicas=2")]
     [InlineData(1, "1", "1", 1, "few-replicas: topics alter t --replication-factor 3 --wait")]
-    public void A_topic_is_judged_by_its_replicas(int leader, string replicas, string inSync, int least, string found)
+    public void A_topic_is_judged_by_its_replicas(int leader, string replicas, string inSync, int minInSync, string found)
     {
-        var configs = new Dictionary<string, IReadOnlyList<ConfigEntry>> { ["t"] = [new("min.insync.replicas", $"{least}", ConfigSource.Topic)] };
+        var configs = new Dictionary<string, IReadOnlyList<ConfigEntry>> { ["t"] = [new("min.insync.replicas", $"{minInSync}", ConfigSource.Topic)] };
 
-        Assert.Equal(found, Text(TopicChecks.Of(Loads.Of(Loads.Topic("t", leader, replicas, inSync)), configs)));
+        Assert.Equal(found, Text(TopicChecks.Of(ClusterSamples.Of(ClusterSamples.Topic("t", leader, replicas, inSync)), configs)));
     }
 
     [Theory]
@@ -76,9 +76,9 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public void A_node_whose_disk_is_full_is_not_to_get_its_partitions_back()
+    public void No_election_is_advised_for_a_preferred_leader_with_a_full_disk()
     {
-        var load = Loads.Of(Loads.Topic("t", leader: 2)).With(new NodeFigures(new DiskFigures(1_000, 1, true), 0, [], []));
+        var load = ClusterSamples.Of(ClusterSamples.Topic("t", leader: 2)).With(new NodeFigures(new DiskFigures(1_000, 1, true), 0, [], []));
 
         Assert.Empty(TopicChecks.Of(load, new Dictionary<string, IReadOnlyList<ConfigEntry>>()));
     }
@@ -86,7 +86,7 @@ public sealed class DoctorTests
     [Fact]
     public void No_election_is_advised_for_a_preferred_leader_that_does_not_respond()
     {
-        var load = Loads.Of(Loads.Topic("t", leader: 2)) with { Silent = new Dictionary<NodeId, string> { [new(1)] = "refused" } };
+        var load = ClusterSamples.Of(ClusterSamples.Topic("t", leader: 2)) with { Unresponsive = new Dictionary<NodeId, string> { [new(1)] = "refused" } };
 
         var findings = TopicChecks.Of(load, new Dictionary<string, IReadOnlyList<ConfigEntry>>());
 
@@ -94,18 +94,18 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public void No_election_is_advised_while_nobody_could_hold_it()
+    public void No_election_is_advised_without_a_metadata_leader()
     {
-        var load = Loads.Of(Loads.Topic("t", leader: 2));
+        var load = ClusterSamples.Of(ClusterSamples.Topic("t", leader: 2));
         var headless = load with { State = load.State with { Cluster = load.State.Cluster with { Controller = NodeId.None } } };
 
         Assert.Empty(TopicChecks.Of(headless, new Dictionary<string, IReadOnlyList<ConfigEntry>>()));
     }
 
     [Fact]
-    public void Without_a_majority_the_nodes_to_start_are_those_that_do_not_answer()
+    public void Without_a_quorum_the_advice_is_to_start_the_unresponsive_nodes()
     {
-        var load = Loads.Of(Loads.Topic("t"), Loads.Topic("well", leader: 3, replicas: "3")) with { Silent = new Dictionary<NodeId, string> { [new(1)] = "refused", [new(2)] = "refused" } };
+        var load = ClusterSamples.Of(ClusterSamples.Topic("t"), ClusterSamples.Topic("well", leader: 3, replicas: "3")) with { Unresponsive = new Dictionary<NodeId, string> { [new(1)] = "refused", [new(2)] = "refused" } };
         load = load with { State = load.State with { Cluster = load.State.Cluster with { Controller = NodeId.None } } };
 
         Finding[] found = [NodeChecks.Of(load, ClientSecurity.None).First(), .. TopicChecks.Of(load, new Dictionary<string, IReadOnlyList<ConfigEntry>>())];
@@ -126,34 +126,34 @@ public sealed class DoctorTests
     [Fact]
     public void Nodes_are_judged_by_their_presence_their_disk_and_their_address()
     {
-        var well = Loads.Of(Loads.Topic("t", replicas: "12"));
-        var nodes = well.State.Cluster.Nodes;
+        var healthy = ClusterSamples.Of(ClusterSamples.Topic("t", replicas: "12"));
+        var nodes = healthy.State.Cluster.Nodes;
 
-        Assert.Equal("", Check(well.With(Figures(free: 500))));
+        Assert.Equal("", Check(healthy.With(Metrics(free: 500))));
         Assert.Equal("node-away: cluster decommission 3 --wait", Check(Among(nodes[0], nodes[1], nodes[2] with { IsFenced = true })));
         Assert.Equal("two-nodes: cluster nodes; open-to-strangers: security init closed --node a --node 127.0.0.1", Check(Among(nodes[0] with { Host = "a" }, nodes[1])));
-        Assert.Equal("node-silent: cluster nodes", Check(well with { Silent = new Dictionary<NodeId, string> { [new(2)] = "refused" } }));
-        Assert.Equal("node-drained: cluster drain 3 --undo", Check(well with { State = well.State with { Draining = new HashSet<NodeId> { new(2), new(3) } } }));
-        Assert.Equal("disk-nearly-full: topics alter t --config retention.bytes=200", Check(well.With(Figures(free: 99))));
-        Assert.Equal("disk-full: cluster drain 1 --wait", Check(well.With(Figures(free: 1, bytes: 10))));
-        Assert.Equal("storage-error: cluster drain 1 --wait", Check(well.With(Figures(free: 500, isFenced: true))));
-        Assert.Equal("object-store: doctor", Check(well.With(Figures(free: 500) with { ObjectStoreProblem = "403" })));
-        Assert.Equal("clock: doctor", Check(well.With(Figures(free: 500) with { ClockProblem = "the clock of node 1 is 6 s ahead" })));
+        Assert.Equal("node-silent: cluster nodes", Check(healthy with { Unresponsive = new Dictionary<NodeId, string> { [new(2)] = "refused" } }));
+        Assert.Equal("node-drained: cluster drain 3 --undo", Check(healthy with { State = healthy.State with { Draining = new HashSet<NodeId> { new(2), new(3) } } }));
+        Assert.Equal("disk-nearly-full: topics alter t --config retention.bytes=200", Check(healthy.With(Metrics(free: 99))));
+        Assert.Equal("disk-full: cluster drain 1 --wait", Check(healthy.With(Metrics(free: 1, bytes: 10))));
+        Assert.Equal("storage-error: cluster drain 1 --wait", Check(healthy.With(Metrics(free: 500, isFenced: true))));
+        Assert.Equal("object-store: doctor", Check(healthy.With(Metrics(free: 500) with { ObjectStoreProblem = "403" })));
+        Assert.Equal("clock: doctor", Check(healthy.With(Metrics(free: 500) with { ClockProblem = "the clock of node 1 is 6 s ahead" })));
         ReplicaFigures late = new() { UploadLag = TimeSpan.FromMinutes(6) };
-        Assert.Equal("upload-lag: top", Check(well.With(Figures(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [late])] })));
+        Assert.Equal("upload-lag: top", Check(healthy.With(Metrics(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [late])] })));
         ReplicaFigures lost = new() { LostObject = "the object does not exist" };
-        Assert.Equal("object-lost: doctor", Check(well.With(Figures(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [lost])] })));
+        Assert.Equal("object-lost: doctor", Check(healthy.With(Metrics(free: 500) with { Topics = [new("t", 0, 0, 0, 0, [lost])] })));
 
-        ClusterLoad Among(params NodeDescription[] all) => well with { State = well.State with { Cluster = well.State.Cluster with { Nodes = [.. all] } } };
+        ClusterSample Among(params NodeDescription[] all) => healthy with { State = healthy.State with { Cluster = healthy.State.Cluster with { Nodes = [.. all] } } };
 
-        static string Check(ClusterLoad load) => Text(NodeChecks.Of(load, ClientSecurity.None));
+        static string Check(ClusterSample load) => Text(NodeChecks.Of(load, ClientSecurity.None));
 
-        static NodeFigures Figures(long free, long bytes = 400, bool isFenced = false) =>
+        static NodeFigures Metrics(long free, long bytes = 400, bool isFenced = false) =>
             new(new DiskFigures(1_000, free, free < 10), 0, [new("t", 0, 0, 0, 0, [new(0, true, isFenced, 0, bytes)])], []);
     }
 
     [Fact]
-    public void A_group_is_judged_by_what_its_members_read_and_its_name_is_no_command()
+    public void Group_is_checked_by_its_subscriptions_and_its_name_is_shell_quoted()
     {
         GroupMember[] members = [new("a", "", "", "", ["t"], [new("t", 0)]), new("b", "", "", "", ["t"], [])];
 

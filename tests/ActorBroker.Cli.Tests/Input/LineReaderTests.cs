@@ -15,7 +15,7 @@ public sealed class LineReaderTests
     public async Task Lines_end_at_line_feeds_only(string text, string expected) => Assert.Equal(expected, Join(await ReadAsync(Encoding.UTF8.GetBytes(text))));
 
     [Fact]
-    public async Task Bytes_that_are_no_text_stay_as_they_are()
+    public async Task Binary_lines_are_unchanged()
     {
         byte[] bytes = [0xff, 0x00, (byte)'\n', 0xc3, 0x28];
         var lines = await ReadAsync(bytes);

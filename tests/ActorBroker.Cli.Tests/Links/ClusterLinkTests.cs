@@ -6,11 +6,11 @@ using ActorBroker.Kafka.Messages;
 using ActorBroker.Log;
 using ActorBroker.Messages;
 using ActorBroker.Tests.Support;
-using static ActorBroker.Cli.Tests.Links.LinkBed;
+using static ActorBroker.Cli.Tests.Links.LinkFixture;
 
 namespace ActorBroker.Cli.Tests.Links;
 
-public sealed class ClusterLinkTests(LinkBed bed) : IClassFixture<LinkBed>
+public sealed class ClusterLinkTests(LinkFixture bed) : IClassFixture<LinkFixture>
 {
     [Fact]
     public async Task History_keeps_its_offsets_and_bytes_and_no_rule_for_new_writes_applies()
@@ -353,7 +353,7 @@ public sealed class ClusterLinkTests(LinkBed bed) : IClassFixture<LinkBed>
     }
 
     private async Task<T> AskAsync<T>(IRequest request)
-        where T : IResponse => await (await bed.Target.Brokers.ToAnyAsync(default)).AskAsync<T>(request);
+        where T : IResponse => await (await bed.Target.Brokers.ToAnyAsync(default)).RequestAsync<T>(request);
 
     private async Task<ErrorCode> CopyAsync(string topic, string token, CopySlice slice)
     {

@@ -2,12 +2,12 @@ using ActorBroker.Cli.Tests.Support;
 using ActorBroker.Client;
 using ActorBroker.Client.Links;
 using ActorBroker.Kafka;
-using static ActorBroker.Cli.Tests.Links.LinkBed;
+using static ActorBroker.Cli.Tests.Links.LinkFixture;
 
 namespace ActorBroker.Cli.Tests.Links;
 
 /// <summary>Sources that behave like other brokers.</summary>
-public sealed class ForeignSourceTests(LinkBed bed) : IClassFixture<LinkBed>
+public sealed class ForeignSourceTests(LinkFixture bed) : IClassFixture<LinkFixture>
 {
     [Fact]
     public async Task The_request_versions_of_Kafka_2_8_are_enough()

@@ -18,7 +18,7 @@ public sealed class RecordWriterTests
         Assert.Equal(expected, Encoding.UTF8.GetString(await PrintAsync(pattern, "key"u8.ToArray(), "väl"u8.ToArray())));
 
     [Fact]
-    public async Task Null_has_a_text_of_its_own_and_size_minus_one() =>
+    public async Task Null_is_printed_as_the_null_text_with_size_minus_one() =>
         Assert.Equal("[null|null|-1]", Encoding.UTF8.GetString(await PrintAsync("[%k|%v|%s]", null, null)));
 
     [Fact]

@@ -6,7 +6,7 @@ namespace ActorBroker.Cli.Tests.Output;
 public sealed class TextTableTests
 {
     [Fact]
-    public void Names_cannot_command_the_terminal_or_feign_a_row() => Assert.Equal(
+    public void Control_characters_in_names_are_escaped() => Assert.Equal(
         ["NAME                            SIZE", @"a\u001b[2J\u000ab\u202ec\u007f     1", "käse 🧀                           22"],
         Lines(("a\u001b[2J\nb\u202ec\u007f", 1), ("käse 🧀", 22)));
 

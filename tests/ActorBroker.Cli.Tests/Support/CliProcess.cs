@@ -30,9 +30,9 @@ internal sealed class CliProcess : IDisposable
         var hasEnded = _process.HasExited;
         _process.Kill();
         await _process.WaitForExitAsync();
-        var said = $"{await _output}{await _errors}";
-        Assert.False(hasEnded, said);
-        return said;
+        var output = $"{await _output}{await _errors}";
+        Assert.False(hasEnded, output);
+        return output;
     }
 
     public void Dispose()

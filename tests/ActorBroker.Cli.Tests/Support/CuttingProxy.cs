@@ -10,7 +10,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly List<Socket> _sockets = [];
     private readonly Func<int, bool> _swallows;
-    private int _answers;
+    private int _responses;
     private Task _accepting = Task.CompletedTask;
 
     /// <param name="swallows">Whether to drop the n-th response, counted from 1 over all connections.</param>
@@ -52,7 +52,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
 
                 await broker.ConnectAsync(IPAddress.Loopback, port);
                 pumps.Add(PumpAsync(client, broker));
-                pumps.Add(PumpAnswersAsync(broker, client));
+                pumps.Add(PumpResponsesAsync(broker, client));
             }
         }
         catch (Exception end) when (end is SocketException or InvalidOperationException)    // also stopped between two accepts
@@ -79,7 +79,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
         to.Dispose();
     }
 
-    private async Task PumpAnswersAsync(Socket broker, Socket client)
+    private async Task PumpResponsesAsync(Socket broker, Socket client)
     {
         try
         {
@@ -90,7 +90,7 @@ internal sealed class CuttingProxy : IAsyncDisposable
                 var frame = new byte[4 + BinaryPrimitives.ReadInt32BigEndian(head)];
                 head.CopyTo(frame, 0);
                 await stream.ReadExactlyAsync(frame.AsMemory(4));
-                if (_swallows(Interlocked.Increment(ref _answers)))
+                if (_swallows(Interlocked.Increment(ref _responses)))
                 {
                     Cuts++;
                     break;

@@ -12,13 +12,13 @@ namespace ActorBroker.Cli.Tests.Support;
 /// <summary>A fake broker that describes three nodes: 1 is itself and the controller, and 3 is down. A reassignment completes after it has been polled twice.</summary>
 internal sealed class FakeCluster : IAsyncDisposable
 {
-    private const int QuestionsUntilMoved = 2;
+    private const int PollsUntilReassigned = 2;
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly ConcurrentBag<Task> _clients = [];
     private readonly CancellationTokenSource _end = new();
     private readonly Lock _state = new();
     private readonly Task _accepting;
-    private int? _questions;
+    private int? _polls;
     private int _fetches;
 
     public FakeCluster()
@@ -41,7 +41,7 @@ internal sealed class FakeCluster : IAsyncDisposable
     public Dictionary<(string Topic, int Partition), int> Lagging { get; } = [];
 
     /// <summary>The target of each reassignment; −1 if it waits for a node that could take another replica.</summary>
-    public Dictionary<(string Topic, int Partition), int> Moves { get; } = [];
+    public Dictionary<(string Topic, int Partition), int> Reassignments { get; } = [];
 
     /// <summary>Partitions whose ListOffsets requests fail.</summary>
     public HashSet<(string Topic, int Partition)> Silent { get; } = [];
@@ -90,7 +90,7 @@ internal sealed class FakeCluster : IAsyncDisposable
     public Dictionary<int, bool> Removed { get; } = [];
 
     /// <summary>Reassignments end without taking effect.</summary>
-    public bool LosesMoves { get; set; }
+    public bool LosesReassignments { get; set; }
 
     public bool HasMajority { get; set; } = true;
 
@@ -131,7 +131,7 @@ internal sealed class FakeCluster : IAsyncDisposable
             {
                 var frame = new byte[BinaryPrimitives.ReadInt32BigEndian(length)];
                 await stream.ReadExactlyAsync(frame, _end.Token);
-                await stream.WriteAsync(Answer(frame), _end.Token);
+                await stream.WriteAsync(Respond(frame), _end.Token);
             }
         }
         catch (Exception ended) when (ended is OperationCanceledException or IOException)
@@ -140,7 +140,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         }
     }
 
-    private byte[] Answer(byte[] frame)
+    private byte[] Respond(byte[] frame)
     {
         var reader = new WireReader(frame);
         Assert.True(RequestHeader.TryRead(ref reader, out var header));
@@ -154,8 +154,8 @@ internal sealed class FakeCluster : IAsyncDisposable
                 DescribeClusterRequest => Nodes(),
                 DescribeConfigsRequest m => Settings(m),
                 DescribeQuorumRequest => Quorum(),
-                ListPartitionReassignmentsRequest => ListMoves(),
-                AlterPartitionReassignmentsRequest m => Move(m),
+                ListPartitionReassignmentsRequest => ListReassignments(),
+                AlterPartitionReassignmentsRequest m => Reassign(m),
                 IncrementalAlterConfigsRequest m => Drain(m),
                 UnregisterBrokerRequest m => Remove(m),
                 ElectLeadersRequest m => Elect(m),
@@ -307,7 +307,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         ControllerId = HasMajority ? 1 : -1,
         Brokers =
         [
-            .. Removed.ContainsKey(3) && Moves.Count == 0 ? Array.Empty<DescribeClusterResponse.DescribeClusterBroker>() : [new() { BrokerId = 3, Host = "host-3", Port = 9093, IsFenced = true }],
+            .. Removed.ContainsKey(3) && Reassignments.Count == 0 ? Array.Empty<DescribeClusterResponse.DescribeClusterBroker>() : [new() { BrokerId = 3, Host = "host-3", Port = 9093, IsFenced = true }],
             new() { BrokerId = 1, Host = "127.0.0.1", Port = Port },
             new() { BrokerId = 2, Host = "host-2", Port = 9092, Rack = "r2" },
         ],
@@ -353,12 +353,12 @@ internal sealed class FakeCluster : IAsyncDisposable
         ],
     };
 
-    private ListPartitionReassignmentsResponse ListMoves()
+    private ListPartitionReassignmentsResponse ListReassignments()
     {
         PassTime();
         return new ListPartitionReassignmentsResponse
         {
-            Topics = [.. Moves.GroupBy(move => move.Key.Topic).Select(topic => new ListPartitionReassignmentsResponse.OngoingTopicReassignment
+            Topics = [.. Reassignments.GroupBy(move => move.Key.Topic).Select(topic => new ListPartitionReassignmentsResponse.OngoingTopicReassignment
             {
                 Name = topic.Key,
                 Partitions = [.. topic.Select(move => new ListPartitionReassignmentsResponse.OngoingPartitionReassignment
@@ -372,29 +372,29 @@ internal sealed class FakeCluster : IAsyncDisposable
         };
     }
 
-    private AlterPartitionReassignmentsResponse Move(AlterPartitionReassignmentsRequest request)
+    private AlterPartitionReassignmentsResponse Reassign(AlterPartitionReassignmentsRequest request)
     {
         var response = new AlterPartitionReassignmentsResponse();
         foreach (var topic in request.Topics)
         {
-            var answers = new AlterPartitionReassignmentsResponse.ReassignableTopicResponse { Name = topic.Name };
-            response.Responses.Add(answers);
+            var responses = new AlterPartitionReassignmentsResponse.ReassignableTopicResponse { Name = topic.Name };
+            response.Responses.Add(responses);
             foreach (var partition in topic.Partitions)
             {
                 var name = (topic.Name, partition.PartitionIndex);
-                var refusal = Refusal ?? (partition.Replicas is null && !Placed.Contains(name) && !Moves.ContainsKey(name) ? (ErrorCode.NoReassignmentInProgress, "it does not move") : null);
+                var refusal = Refusal ?? (partition.Replicas is null && !Placed.Contains(name) && !Reassignments.ContainsKey(name) ? (ErrorCode.NoReassignmentInProgress, "it does not move") : null);
                 if (IsApacheKafka && partition.Replicas is [-1, ..]) refusal = (ErrorCode.InvalidReplicaAssignment, "no broker -1");
-                answers.Partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = (short)(refusal?.Error ?? 0), ErrorMessage = refusal?.Message });
+                responses.Partitions.Add(new() { PartitionIndex = partition.PartitionIndex, ErrorCode = (short)(refusal?.Error ?? 0), ErrorMessage = refusal?.Message });
                 if (refusal is not null) continue;
                 if (partition.Replicas is null) Placed.Remove(name);
                 else Placed.Add(name);
                 if (partition.Replicas is [_, _, ..]) Replicated[name] = [.. partition.Replicas];
-                if (partition.Replicas is [var to] && to != Partitions[name]) Moves[name] = to;
-                else Moves.Remove(name);
+                if (partition.Replicas is [var to] && to != Partitions[name]) Reassignments[name] = to;
+                else Reassignments.Remove(name);
             }
         }
 
-        _questions = 0;
+        _polls = 0;
         return response;
     }
 
@@ -407,8 +407,8 @@ internal sealed class FakeCluster : IAsyncDisposable
         if (Refusal is null && setting.Value == "true")
         {
             Draining.Add(node);
-            foreach (var partition in Partitions.Where(partition => partition.Value == node).Select(partition => partition.Key)) Moves[partition] = node == 1 ? 2 : 1;
-            _questions = 0;
+            foreach (var partition in Partitions.Where(partition => partition.Value == node).Select(partition => partition.Key)) Reassignments[partition] = node == 1 ? 2 : 1;
+            _polls = 0;
         }
         else
         {
@@ -430,8 +430,8 @@ internal sealed class FakeCluster : IAsyncDisposable
         }
 
         Removed[request.BrokerId] = request.MayLoseData;
-        foreach (var partition in Partitions.Where(partition => partition.Value == request.BrokerId).Select(partition => partition.Key)) Moves[partition] = 2;
-        _questions = 0;
+        foreach (var partition in Partitions.Where(partition => partition.Value == request.BrokerId).Select(partition => partition.Key)) Reassignments[partition] = 2;
+        _polls = 0;
         return new UnregisterBrokerResponse { ErrorMessage = Loss };
     }
 
@@ -454,13 +454,13 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>Completes the reassignments once they have been polled often enough.</summary>
     private void PassTime()
     {
-        if (_questions is null || _questions++ < QuestionsUntilMoved) return;
-        _questions = null;
-        foreach (var (partition, to) in Moves)
+        if (_polls is null || _polls++ < PollsUntilReassigned) return;
+        _polls = null;
+        foreach (var (partition, to) in Reassignments)
         {
-            if (!LosesMoves) Partitions[partition] = to;
+            if (!LosesReassignments) Partitions[partition] = to;
         }
 
-        Moves.Clear();
+        Reassignments.Clear();
     }
 }

@@ -13,7 +13,7 @@ internal sealed class StoredFiles : IDisposable
 
     public BackedUpPartition Partition { get; private set; } = new();
 
-    public List<string> Told { get; } = [];
+    public List<string> Notices { get; } = [];
 
     /// <summary>A batch of these values, with offsets starting at <paramref name="from"/>.</summary>
     /// <param name="offsets">Each record's offset, for a batch with gaps; null for consecutive ones.</param>
@@ -62,7 +62,7 @@ internal sealed class StoredFiles : IDisposable
 
     public string FileOf(int number) => Path.Combine(Folder, PartitionInventory.FileName(Partition.Files[number].From));
 
-    public Task<long> TakeInventoryAsync(bool isThorough = false) => PartitionInventory.TakeAsync(Folder, Partition, isThorough, Told.Add, CancellationToken.None);
+    public Task<long> TakeInventoryAsync(bool isThorough = false) => PartitionInventory.TakeAsync(Folder, Partition, isThorough, Notices.Add, CancellationToken.None);
 
     public void Dispose() => _folder.Dispose();
 }

@@ -13,7 +13,7 @@ internal sealed class WatchedStream : MemoryStream
         lock (_watches)
         {
             _watches.Add((text, seen));
-            Look();
+            CheckWatches();
         }
 
         return seen.Task.WaitAsync(TimeSpan.FromMinutes(1));
@@ -24,13 +24,13 @@ internal sealed class WatchedStream : MemoryStream
         lock (_watches)
         {
             Write(buffer.Span);
-            Look();
+            CheckWatches();
         }
 
         return ValueTask.CompletedTask;
     }
 
-    private void Look()
+    private void CheckWatches()
     {
         var written = Encoding.UTF8.GetString(ToArray());
         foreach (var (text, seen) in _watches)

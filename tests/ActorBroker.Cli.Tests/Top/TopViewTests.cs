@@ -11,7 +11,7 @@ public sealed class TopViewTests
     private static readonly TopicPartition Orders = new("orders", 0);
 
     [Fact]
-    public void Rates_are_differences_and_a_group_is_told_when_it_will_be_done()
+    public void Rates_are_differences_and_a_group_shows_its_time_to_catch_up()
     {
         var (before, now) = (At(0, written: 100_000, read: 0), At(2, written: 100_200, read: 2_200));
 
@@ -38,10 +38,10 @@ public sealed class TopViewTests
     }
 
     [Fact]
-    public void The_partitions_that_are_counted_are_those_of_the_topics_that_are_counted()
+    public void Internal_topics_and_their_partitions_are_not_counted()
     {
         var load = At(0, 1, 0);
-        load = load with { State = load.State with { Topics = [.. load.State.Topics, Loads.Topic("__consumer_offsets") with { IsInternal = true }] } };
+        load = load with { State = load.State with { Topics = [.. load.State.Topics, ClusterSamples.Topic("__consumer_offsets") with { IsInternal = true }] } };
 
         var lines = new TopText(default, 80).Lines(TopView.Of(load, null, null, TimeProvider.System), [], 100);
 
@@ -49,20 +49,20 @@ public sealed class TopViewTests
     }
 
     [Fact]
-    public void A_node_that_has_started_again_and_a_broker_without_figures_give_no_nonsense()
+    public void Restarted_node_and_broker_without_metrics_give_plausible_rates()
     {
         var (before, now) = (At(0, written: 500, read: 0), At(1, written: 800, read: 0));
         var none = new Dictionary<NodeId, NodeFigures>();
 
         Assert.Equal(0, TopView.Of(At(2, written: 3, read: 0), now, null, TimeProvider.System).Total.RecordsIn);
-        Assert.Equal(new Traffic(300, null, null, null), TopView.Of(now with { Figures = none }, before with { Figures = none }, null, TimeProvider.System).Total);
+        Assert.Equal(new Traffic(300, null, null, null), TopView.Of(now with { Metrics = none }, before with { Metrics = none }, null, TimeProvider.System).Total);
     }
 
     [Fact]
     public void Many_topics_with_long_names_fit_the_screen_and_leave_room_for_groups()
     {
         var load = At(0, 1, 0);
-        load = load with { State = load.State with { Topics = [.. Enumerable.Range(0, 500).Select(i => Loads.Topic($"{new string('t', 200)}{i}"))] } };
+        load = load with { State = load.State with { Topics = [.. Enumerable.Range(0, 500).Select(i => ClusterSamples.Topic($"{new string('t', 200)}{i}"))] } };
 
         var lines = new TopText(default, 80).Lines(TopView.Of(load, null, null, TimeProvider.System), [], 23).ToArray();
 
@@ -72,11 +72,11 @@ public sealed class TopViewTests
         Assert.StartsWith("billing", lines[^1], StringComparison.Ordinal);
     }
 
-    private static ClusterLoad At(int seconds, long written, long read) => Loads.Of(Loads.Topic("idle"), Loads.Topic("orders"))
+    private static ClusterSample At(int seconds, long written, long read) => ClusterSamples.Of(ClusterSamples.Topic("idle"), ClusterSamples.Topic("orders"))
         .With(new(new DiskFigures(1L << 32, 1L << 30, false), 5, [new("orders", written, written * 1024, read, read * 1024, [])], [])) with
     {
         Ends = new Dictionary<TopicPartition, long> { [Orders] = written },
-        Positions = [new("billing", Orders, read)],
+        CommittedOffsets = [new("billing", Orders, read)],
         Timestamp = seconds * TimeProvider.System.TimestampFrequency,
     };
 }

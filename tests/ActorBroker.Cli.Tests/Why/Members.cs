@@ -74,7 +74,7 @@ internal sealed class ClassicMember(KafkaClient client, string group) : IDisposa
 }
 
 /// <summary>A scripted member of the consumer protocol (KIP-848).</summary>
-internal sealed class NewMember(KafkaClient client, string group, string topic) : IDisposable
+internal sealed class ConsumerProtocolMember(KafkaClient client, string group, string topic) : IDisposable
 {
     private readonly string _id = Guid.NewGuid().ToString();
     private List<ConsumerGroupHeartbeatRequest.TopicPartitionsData> _owned = [];
@@ -86,7 +86,7 @@ internal sealed class NewMember(KafkaClient client, string group, string topic) 
 
     public int RebalanceMs { get; set; } = 120_000;
 
-    public static async Task<NewMember> ConnectAsync(BrokerNode node, string group, string name, string topic = "orders") => new(await WhyNode.ConnectAsync(node, name), group, topic);
+    public static async Task<ConsumerProtocolMember> ConnectAsync(BrokerNode node, string group, string name, string topic = "orders") => new(await WhyNode.ConnectAsync(node, name), group, topic);
 
     /// <summary>Sends heartbeats until it owns this many partitions.</summary>
     public Task AwaitAsync(int partitions) => Eventually.TrueAsync(async () => await HeartbeatAsync(_epoch) == partitions);
@@ -94,7 +94,7 @@ internal sealed class NewMember(KafkaClient client, string group, string topic) 
     /// <returns>How many partitions it has.</returns>
     public async Task<int> HeartbeatAsync(int epoch)
     {
-        var answer = await client.AskAsync<ConsumerGroupHeartbeatResponse>(new ConsumerGroupHeartbeatRequest
+        var response = await client.AskAsync<ConsumerGroupHeartbeatResponse>(new ConsumerGroupHeartbeatRequest
         {
             GroupId = group,
             MemberId = _id,
@@ -105,10 +105,10 @@ internal sealed class NewMember(KafkaClient client, string group, string topic) 
             TopicPartitions = _owned,
             EndsWithConnection = EndsWithConnection,
         }, 1);
-        Assert.Equal((0, null), (answer.ErrorCode, answer.ErrorMessage));
-        _epoch = answer.MemberEpoch;
-        _owned = answer.Assignment is null ? _owned
-            : [.. answer.Assignment.TopicPartitions.Select(each => new ConsumerGroupHeartbeatRequest.TopicPartitionsData { TopicId = each.TopicId, Partitions = each.Partitions })];
+        Assert.Equal((0, null), (response.ErrorCode, response.ErrorMessage));
+        _epoch = response.MemberEpoch;
+        _owned = response.Assignment is null ? _owned
+            : [.. response.Assignment.TopicPartitions.Select(each => new ConsumerGroupHeartbeatRequest.TopicPartitionsData { TopicId = each.TopicId, Partitions = each.Partitions })];
         return _owned.Sum(each => each.Partitions.Count);
     }
 

@@ -13,7 +13,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
     private BrokerNode Node => fixture.Node;
 
     [Fact]
-    public async Task A_client_is_refused_and_cut_off_and_each_is_told_once_however_often_it_tries()
+    public async Task Rejection_and_disconnect_are_each_reported_once_however_often_the_client_retries()
     {
         for (var attempt = 0; attempt < 3; attempt++)
         {
@@ -32,7 +32,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task A_client_above_its_quota_has_to_wait()
+    public async Task Client_above_its_quota_is_reported_as_throttled()
     {
         using var admin = new BrokerAdmin(Node.Bootstrap);
         await admin.AlterQuotaAsync([new QuotaEntity("client-id", "etl")], new Dictionary<string, double> { ["producer_byte_rate"] = 1000 });
@@ -43,7 +43,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task Transactions_are_aborted_by_a_successor_and_by_time()
+    public async Task Transactions_are_aborted_by_a_new_producer_and_by_timeout()
     {
         await using var first = await WhyNode.ConnectAsync(Node, "pay-a");
         await using var second = await WhyNode.ConnectAsync(Node, "pay-b");
@@ -72,7 +72,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task A_partition_whose_disk_fails_is_fenced()
+    public async Task Disk_failure_of_a_partition_is_reported()
     {
         await using var client = await KafkaClient.ConnectAsync(Node);
         await client.CreateTopicAsync("fragile");
@@ -84,7 +84,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task That_the_disk_was_full_is_written_when_there_is_room_again()
+    public async Task Full_disk_is_recorded_once_there_is_space_again()
     {
         fixture.Files.Room = (100L << 30, 1 << 20);
         await Eventually.TrueAsync(() => Node.Health().Disk is not null);
@@ -94,7 +94,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task The_topic_is_the_brokers_own_and_bounded()
+    public async Task Events_topic_is_internal_and_bounded()
     {
         await using var client = await WhyNode.ConnectAsync(Node, "curious");
         await client.AskAsync<ProduceResponse>(KafkaRequests.Produce("orders", 0, []), 9);
@@ -109,7 +109,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task It_takes_a_right_on_the_cluster_to_read_the_history_and_a_filter_leaves_others_what_is_theirs()
+    public async Task History_needs_Describe_on_the_cluster_and_a_filter_limits_it_to_visible_resources()
     {
         var hash = (await CliRun.WithInputAsync("secret\n", "users", "hash")).Ok().Output.Trim();
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions
@@ -127,7 +127,7 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         await root.CreateTopicAsync(new NewTopic("orders"));
         await root.AddAccessAsync([Rule(ResourceKind.Topic, AccessRule.Everything, AccessOperation.Read), Rule(ResourceKind.Group, AccessRule.Everything, AccessOperation.Read)]);
         await WhyNode.AwaitCoordinatorsAsync(node);
-        using var member = await NewMember.ConnectAsync(node, "billing", "alice");
+        using var member = await ConsumerProtocolMember.ConnectAsync(node, "billing", "alice");
         await member.AwaitAsync(1);
         await Eventually.GetAsync(() => root.ReadEventsAsync(), events => events.Count == 3);
 
@@ -143,11 +143,11 @@ public sealed class WhyClientTests(WhyNode fixture) : IClassFixture<WhyNode>
         static AccessRule Rule(ResourceKind kind, string name, AccessOperation operation) => new(kind, name, false, "User:ANONYMOUS", AccessRule.Everything, operation, true);
 
         async Task<IEnumerable<string>> KindsForAsync(params string[] names) =>
-            (await root.ReadEventsAsync(new EventFilter { MayDescribe = (_, name) => names.Contains(name) })).Select(told => told.Kind);
+            (await root.ReadEventsAsync(new EventFilter { MayDescribe = (_, name) => names.Contains(name) })).Select(entry => entry.Kind);
     }
 
     [Fact]
-    public async Task An_idle_connection_is_closed_and_the_topic_for_telling_it_is_not_made_on_a_full_disk()
+    public async Task Idle_disconnect_is_reported_but_the_events_topic_is_not_created_on_a_full_disk()
     {
         var files = new FailingFiles { Room = (100L << 30, 1 << 20) };
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions

@@ -8,7 +8,7 @@ namespace ActorBroker.Cli.Tests.Why;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(90);
     private readonly Support.TemporaryFolder _folder = new();
     private readonly Dictionary<int, BrokerNode> _nodes = [];
     private readonly Dictionary<int, FailingFiles> _files = [];
@@ -20,8 +20,8 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
     {
         await StartAsync(1);
         await Task.WhenAll(StartAsync(2), StartAsync(3));
-        _admin = new BrokerAdmin(new AdminOptions([First.Bootstrap]) { RequestTimeout = Patience });
-        await Eventually.TrueAsync(async () => (await _admin.DescribeQuorumAsync()).Members.Count(member => member.IsVoter) == 3, Patience);
+        _admin = new BrokerAdmin(new AdminOptions([First.Bootstrap]) { RequestTimeout = TimeLimit });
+        await Eventually.TrueAsync(async () => (await _admin.DescribeQuorumAsync()).Members.Count(member => member.IsVoter) == 3, TimeLimit);
     }
 
     public async Task DisposeAsync()
@@ -37,7 +37,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Moves_and_handovers_are_told_with_who_wanted_them()
+    public async Task Reassignments_and_leadership_transfers_are_reported_with_their_cause()
     {
         await PlaceAsync("orders", 2, 3, 1);
         await PlaceAsync("single", 2);
@@ -49,7 +49,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await First.ExpectAsync("partition single-0", "node 3 took the lead of single-0: …");
 
         // Repeats if a busy machine has caused an unplanned election in between.
-        await Eventually.TrueAsync(DrainAndReturnAsync, Patience);
+        await Eventually.TrueAsync(DrainAndReturnAsync, TimeLimit);
         await First.ExpectAsync("node 2", "node 2 is drained: an operator requested it", "node 2 is back in service: an operator requested it");
 
         // A disk that fails all writes: a new replica never catches up, and an existing one falls behind.
@@ -74,7 +74,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task The_death_of_the_node_that_led_the_history_is_in_the_history()
+    public async Task Crash_of_the_events_topics_leader_is_in_the_history()
     {
         await PlaceAsync("orders", 3, 1, 2);
         await PlaceAsync("single", 3);
@@ -97,7 +97,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Replicas_that_come_and_go_are_told_with_what_made_them()
+    public async Task Added_and_removed_replicas_are_reported_with_their_cause()
     {
         await _admin.CreateTopicAsync(new NewTopic("orders", 1, 1));
         (await First.RunAsync("topics alter orders --replication-factor 3 --wait")).Ok();
@@ -106,7 +106,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
         await _nodes[3].StopAsync();
         await StartAsync(3, folder: "new-disk");
         await First.ExpectAsync("node 3", "node 3 has lost its data: it was started with another data folder");
-        await Eventually.TrueAsync(async () => (await _admin.FindTopicAsync("orders"))!.Partitions[0].InSync.Length == 3 && (await _admin.ListMovesAsync()).Count == 0, Patience);
+        await Eventually.TrueAsync(async () => (await _admin.FindTopicAsync("orders"))!.Partitions[0].InSync.Length == 3 && (await _admin.ListMovesAsync()).Count == 0, TimeLimit);
 
         (await First.RunAsync("topics alter orders --replication-factor 2 --wait")).Ok();
         await First.ExpectAsync("topic orders", "the cluster finished removing orders-0 from node #: the other replicas have agreed");
@@ -120,12 +120,12 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
     {
         await PreferAsync("orders", 2);
         await _admin.DrainNodeAsync(new NodeId(2));
-        await Eventually.TrueAsync(async () => (await _admin.FindTopicAsync("orders"))!.Partitions[0].Leader.Value is 1 or 3, Patience);
+        await Eventually.TrueAsync(async () => (await _admin.FindTopicAsync("orders"))!.Partitions[0].Leader.Value is 1 or 3, TimeLimit);
         await _admin.DrainNodeAsync(new NodeId(2), isDraining: false);
         await PreferAsync("orders", 2);
-        var told = (await First.WhyAsync("partition orders-0 --limit 1000")).Output;
-        return told.Contains("took the lead of orders-0: node 2 transferred leadership, as it is drained", StringComparison.Ordinal)
-            && told.Contains("transferred leadership, as node 2 is the preferred leader, and in sync", StringComparison.Ordinal);
+        var history = (await First.WhyAsync("partition orders-0 --limit 1000")).Output;
+        return history.Contains("took the lead of orders-0: node 2 transferred leadership, as it is drained", StringComparison.Ordinal)
+            && history.Contains("transferred leadership, as node 2 is the preferred leader, and in sync", StringComparison.Ordinal);
     }
 
     private async Task StartAsync(int id, string? folder = null)
@@ -156,7 +156,7 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
 
         await _admin.MovePartitionsAsync([new TopicPartition(topic, 0)], replicas);
         await Eventually.TrueAsync(
-            async () => (await _admin.FindTopicAsync(topic))!.Partitions[0].Replicas.SequenceEqual(replicas) && (await _admin.ListMovesAsync()).Count == 0, Patience);
+            async () => (await _admin.FindTopicAsync(topic))!.Partitions[0].Replicas.SequenceEqual(replicas) && (await _admin.ListMovesAsync()).Count == 0, TimeLimit);
         await PreferAsync(topic, nodes[0]);
     }
 
@@ -167,11 +167,11 @@ public sealed class WhyClusterTests : IAsyncLifetime, IDisposable
             await _admin.ElectLeadersAsync([new TopicPartition(topic, 0)]);
             return (await _admin.FindTopicAsync(topic))!.Partitions[0].Leader.Value == leader;
         },
-        Patience);
+        TimeLimit);
 
     private async Task WriteAsync(string topic, int leader)
     {
         await using var client = await KafkaClient.ConnectAsync(_nodes[leader]);
-        await Eventually.TrueAsync(async () => (await client.ProduceBatchAsync(topic, 0, KafkaRequests.Batch("a record"))).ErrorCode == 0, Patience);
+        await Eventually.TrueAsync(async () => (await client.ProduceBatchAsync(topic, 0, KafkaRequests.Batch("a record"))).ErrorCode == 0, TimeLimit);
     }
 }

@@ -8,7 +8,7 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
     private BrokerNode Node => fixture.Node;
 
     [Fact]
-    public async Task A_classic_member_that_falls_silent_loses_its_partitions_and_is_found_by_group_partition_and_client()
+    public async Task Classic_members_session_timeout_is_found_by_group_partition_and_client()
     {
         using var alice = await ClassicMember.ConnectAsync(Node, "billing", "alice-2");
         await alice.JoinAsync();
@@ -28,10 +28,10 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
         await Node.ExpectAsync("topic orders", $"billing lost orders-0, orders-1: {Cause}");
         Assert.All(await Node.ExpectAsync("client alice-2", $"billing lost …: {Cause}"), line => Assert.Contains("alice-2", line, StringComparison.Ordinal));
 
-        var told = (await Node.WhyAsync("group billing --kind member-left --since 1h --json")).Ok().Json.Single();
+        var entry = (await Node.WhyAsync("group billing --kind member-left --since 1h --json")).Ok().Json.Single();
         Assert.Equal(
             ("member-left", "billing", alice.Id, "alice-2", "127.0.0.1", 2, 2),
-            (Text("kind"), Text("group"), Text("member"), Text("client"), Text("address"), told.GetProperty("epoch").GetInt32(), told.GetProperty("partitions").GetArrayLength()));
+            (Text("kind"), Text("group"), Text("member"), Text("client"), Text("address"), entry.GetProperty("epoch").GetInt32(), entry.GetProperty("partitions").GetArrayLength()));
         Assert.StartsWith("billing lost orders-0, orders-1: ", Text("sentence"), StringComparison.Ordinal);
         Assert.Contains("billing lost", Assert.Single((await Node.WhyAsync("group billing --limit 1")).Ok().Lines), StringComparison.Ordinal);
         Assert.Empty((await Node.WhyAsync("group billing --until 1h")).Ok().Lines);
@@ -39,11 +39,11 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
         Assert.Empty((await Node.WhyAsync("partition orders-7")).Ok().Lines);
         Assert.Contains("no matching events", (await Node.WhyAsync("group nobody")).Ok().Error, StringComparison.Ordinal);
 
-        string? Text(string name) => told.GetProperty(name).GetString();
+        string? Text(string name) => entry.GetProperty(name).GetString();
     }
 
     [Fact]
-    public async Task A_classic_member_gives_way_to_another_which_changes_its_mind_and_leaves_with_its_reason()
+    public async Task Classic_members_join_leave_and_subscription_change_are_reported_with_their_reasons()
     {
         using var alice = await ClassicMember.ConnectAsync(Node, "shipping", "alice");
         using var bob = await ClassicMember.ConnectAsync(Node, "shipping", "bob");
@@ -69,7 +69,7 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task A_classic_member_that_does_not_join_again_is_left_behind()
+    public async Task Classic_member_that_does_not_rejoin_is_removed()
     {
         using var alice = await ClassicMember.ConnectAsync(Node, "late", "alice");
         using var bob = await ClassicMember.ConnectAsync(Node, "late", "bob", rebalanceMs: 200);
@@ -83,7 +83,7 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task A_static_member_is_fenced_by_its_twin()
+    public async Task Static_member_is_fenced_by_a_duplicate_instance_id()
     {
         using var first = await ClassicMember.ConnectAsync(Node, "twins", "app", "pod-1");
         using var second = await ClassicMember.ConnectAsync(Node, "twins", "app", "pod-1");
@@ -95,11 +95,11 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task Members_of_the_new_protocol_share_a_topic_that_grows_and_goes()
+    public async Task Consumer_protocol_members_share_a_topic_that_grows_and_is_deleted()
     {
         (await Node.RunAsync("topics create parcels --partitions 2")).Ok();
-        using var alice = await NewMember.ConnectAsync(Node, "sorting", "alice", "parcels");
-        using var bob = await NewMember.ConnectAsync(Node, "sorting", "bob", "parcels");
+        using var alice = await ConsumerProtocolMember.ConnectAsync(Node, "sorting", "alice", "parcels");
+        using var bob = await ConsumerProtocolMember.ConnectAsync(Node, "sorting", "bob", "parcels");
         await alice.AwaitAsync(2);
         await bob.HeartbeatAsync(0);
         await alice.AwaitAsync(1);
@@ -126,10 +126,10 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task A_member_of_the_new_protocol_goes_when_it_holds_on_to_partitions_or_loses_its_connection()
+    public async Task Consumer_protocol_member_is_removed_when_it_does_not_revoke_or_disconnects()
     {
-        using var alice = await NewMember.ConnectAsync(Node, "packing", "alice");
-        using var bob = await NewMember.ConnectAsync(Node, "packing", "bob");
+        using var alice = await ConsumerProtocolMember.ConnectAsync(Node, "packing", "alice");
+        using var bob = await ConsumerProtocolMember.ConnectAsync(Node, "packing", "bob");
         (alice.RebalanceMs, bob.EndsWithConnection) = (200, true);
         await alice.AwaitAsync(2);
         await bob.HeartbeatAsync(0);
@@ -144,10 +144,10 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task A_static_member_of_the_new_protocol_is_waited_for()
+    public async Task Static_consumer_protocol_member_keeps_its_partitions_across_a_restart()
     {
-        using var before = await NewMember.ConnectAsync(Node, "waiting", "app");
-        using var after = await NewMember.ConnectAsync(Node, "waiting", "app");
+        using var before = await ConsumerProtocolMember.ConnectAsync(Node, "waiting", "app");
+        using var after = await ConsumerProtocolMember.ConnectAsync(Node, "waiting", "app");
         before.InstanceId = after.InstanceId = "pod-2";
         await before.AwaitAsync(2);
         await before.HeartbeatAsync(-2);
@@ -160,7 +160,7 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task The_history_outlives_its_node_and_tells_of_the_new_coordinator_and_of_who_is_silent_there()
+    public async Task History_survives_a_restart_and_reports_the_new_coordinator_and_session_timeouts()
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { DataFolder = folder["data"], Set = ["broker.events.enabled=on", "broker.groups.offsets-partitions=1"] };
@@ -169,7 +169,7 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
             (await first.RunAsync("topics create orders")).Ok();
             await WhyNode.AwaitCoordinatorsAsync(first);
             Assert.DoesNotContain("__cluster_events", (await first.RunAsync("topics list --all")).Ok().Output, StringComparison.Ordinal);    // nothing has happened yet
-            using var carol = await NewMember.ConnectAsync(first, "billing", "carol");
+            using var carol = await ConsumerProtocolMember.ConnectAsync(first, "billing", "carol");
             await carol.AwaitAsync(1);
             await first.ExpectAsync("group billing", "billing gave orders-0 to member carol: member carol joined");
         }
@@ -186,7 +186,7 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
     }
 
     [Fact]
-    public async Task What_clients_call_themselves_is_cut_and_moves_no_cursor()
+    public async Task Client_ids_are_truncated_and_their_control_characters_escaped()
     {
         using var member = await ClassicMember.ConnectAsync(Node, "hostile", "\u001b[2J\n\u202e" + new string('x', 900));
         await member.JoinAsync();
@@ -201,6 +201,6 @@ public sealed class WhyGroupTests(WhyNode fixture) : IClassFixture<WhyNode>
     [InlineData("node two", "is not a node ID")]
     [InlineData("--since yesterday", "is neither a duration")]
     [InlineData("group billing --kind gossip", "is not one of member-joined")]
-    public async Task A_question_that_cannot_be_understood_is_told_so(string about, string message) =>
+    public async Task Invalid_arguments_are_usage_errors(string about, string message) =>
         Assert.Contains(message, (await Node.WhyAsync(about)).FailedWith(2).Error, StringComparison.Ordinal);
 }

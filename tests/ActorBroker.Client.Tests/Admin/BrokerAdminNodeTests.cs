@@ -10,7 +10,7 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
     private BrokerAdmin Admin => remote.Client.Admin;
 
     [Fact]
-    public async Task A_topic_lives_from_creation_to_deletion()
+    public async Task Topic_is_created_described_expanded_and_deleted()
     {
         await Outcome(Admin.CreateTopicAsync(new NewTopic("life", 2, Configs: new Dictionary<string, string> { ["retention.ms"] = "1000" })));
         var created = Assert.Single(await Outcome(Admin.DescribeTopicsAsync(["life"])));
@@ -27,18 +27,18 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
     }
 
     [Fact]
-    public async Task What_cannot_be_created_is_refused_by_name_and_a_trial_creates_nothing()
+    public async Task Invalid_topic_changes_fail_with_their_error_and_validate_only_creates_nothing()
     {
         await Outcome(Admin.CreateTopicAsync(new NewTopic("trial"), isValidateOnly: true));
         Assert.DoesNotContain("trial", (await Outcome(Admin.ListTopicsAsync())).Select(topic => topic.Name));
         await Outcome(Admin.CreateTopicAsync(new NewTopic("twice", 1)));
 
         await Assert.ThrowsAsync<TopicExistsException>(() => Outcome(Admin.CreateTopicAsync(new NewTopic("twice"))));
-        Assert.Equal(SessionError.InvalidTopicName, await Refusal(Admin.CreateTopicAsync(new NewTopic("a b"))));
-        Assert.Equal(SessionError.InvalidPartitions, await Refusal(Admin.CreateTopicAsync(new NewTopic("none", 0))));
-        Assert.Equal(SessionError.InvalidReplicationFactor, await Refusal(Admin.CreateTopicAsync(new NewTopic("many", 1, 9))));
-        Assert.Equal(SessionError.InvalidPartitions, await Refusal(Admin.AddPartitionsAsync("twice", 1)));
-        Assert.Equal(SessionError.InvalidConfig, await Refusal(Admin.AlterConfigsAsync("twice", new Dictionary<string, string> { ["retention.ms"] = "soon" })));
+        Assert.Equal(SessionError.InvalidTopicName, await ErrorOf(Admin.CreateTopicAsync(new NewTopic("a b"))));
+        Assert.Equal(SessionError.InvalidPartitions, await ErrorOf(Admin.CreateTopicAsync(new NewTopic("none", 0))));
+        Assert.Equal(SessionError.InvalidReplicationFactor, await ErrorOf(Admin.CreateTopicAsync(new NewTopic("many", 1, 9))));
+        Assert.Equal(SessionError.InvalidPartitions, await ErrorOf(Admin.AddPartitionsAsync("twice", 1)));
+        Assert.Equal(SessionError.InvalidConfig, await ErrorOf(Admin.AlterConfigsAsync("twice", new Dictionary<string, string> { ["retention.ms"] = "soon" })));
     }
 
     [Fact]
@@ -67,11 +67,11 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
 
         await Outcome(Admin.AlterQuotaAsync([client], remove: ["producer_byte_rate", "consumer_byte_rate"]));
         Assert.Empty(await Outcome(Admin.ListQuotasAsync()));
-        Assert.Equal(SessionError.InvalidRequest, await Refusal(Admin.AlterQuotaAsync([new("planet", "mars")], new Dictionary<string, double> { ["producer_byte_rate"] = 1000 })));
+        Assert.Equal(SessionError.InvalidRequest, await ErrorOf(Admin.AlterQuotaAsync([new("planet", "mars")], new Dictionary<string, double> { ["producer_byte_rate"] = 1000 })));
     }
 
     [Fact]
-    public async Task Offsets_are_found_by_place_and_by_time_and_records_are_deleted_before_one()
+    public async Task Offsets_are_listed_by_position_and_time_and_records_are_deleted_before_an_offset()
     {
         var partition = new TopicPartition("offsets", 0);
         await Outcome(Admin.CreateTopicAsync(new NewTopic("offsets", 1)));
@@ -98,7 +98,7 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
     }
 
     [Fact]
-    public async Task Offsets_of_a_group_are_kept_changed_and_forgotten()
+    public async Task Group_offsets_are_altered_listed_and_deleted()
     {
         var partitions = new[] { new TopicPartition("grouped", 0), new TopicPartition("grouped", 1) };
         await Outcome(Admin.CreateTopicAsync(new NewTopic("grouped", 2)));
@@ -110,11 +110,11 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
         Assert.Equal([partitions[1]], (await Outcome(Admin.GroupOffsetsAsync("keeps", partitions))).Keys);
         await Outcome(Admin.DeleteGroupAsync("keeps"));
         Assert.Equal("Dead", (await Outcome(Admin.DescribeGroupAsync("keeps"))).State);
-        Assert.Equal(SessionError.GroupNotFound, await Refusal(Admin.DeleteGroupAsync("keeps")));
+        Assert.Equal(SessionError.GroupNotFound, await ErrorOf(Admin.DeleteGroupAsync("keeps")));
     }
 
     [Fact]
-    public async Task A_group_shows_its_members_and_is_not_deleted_from_under_them()
+    public async Task Group_with_members_is_described_and_cannot_be_deleted()
     {
         await Outcome(Admin.CreateTopicAsync(new NewTopic("shared", 2)));
         var assigned = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -140,8 +140,8 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
         Assert.Equal("reader", member.ClientId);
         Assert.Equal(["shared"], member.Topics.ToArray());
         Assert.Equal([new TopicPartition("shared", 0), new TopicPartition("shared", 1)], member.Partitions.OrderBy(partition => partition.Partition));
-        Assert.Equal(SessionError.NonEmptyGroup, await Refusal(Admin.DeleteGroupAsync("lives")));
-        Assert.Equal(SessionError.UnknownMember, await Refusal(Admin.AlterGroupOffsetsAsync(
+        Assert.Equal(SessionError.NonEmptyGroup, await ErrorOf(Admin.DeleteGroupAsync("lives")));
+        Assert.Equal(SessionError.UnknownMember, await ErrorOf(Admin.AlterGroupOffsetsAsync(
             "lives", new Dictionary<TopicPartition, Offset> { [new TopicPartition("shared", 0)] = new Offset(0) })));
 
         await using var producer = remote.Client.CreateProducer<string, string>();
@@ -150,7 +150,7 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
     }
 
     [Fact]
-    public async Task The_cluster_tells_its_nodes()
+    public async Task Cluster_description_lists_its_nodes()
     {
         var cluster = await Outcome(Admin.DescribeClusterAsync());
 
@@ -181,7 +181,7 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
     }
 
     [Fact]
-    public async Task A_contact_point_where_nobody_is_is_passed_over()
+    public async Task Unreachable_contact_point_is_skipped()
     {
         using var system = Applications.Remote("", "127.0.0.1:1", remote.Node.Bootstrap);
 
@@ -204,7 +204,7 @@ public sealed class BrokerAdminNodeTests(RemoteNode remote) : IClassFixture<Remo
         await Outcome(system.Terminate());
     }
 
-    private static async Task<SessionError> Refusal(Task task) => (await Assert.ThrowsAnyAsync<BrokerException>(() => Outcome(task))).Error;
+    private static async Task<SessionError> ErrorOf(Task task) => (await Assert.ThrowsAnyAsync<BrokerException>(() => Outcome(task))).Error;
 
     private static Task Outcome(Task task) => FakeCluster.Outcome(task);
 

@@ -18,7 +18,7 @@ public sealed class BrokerAdminTests : IDisposable
 
     public BrokerAdminTests()
     {
-        _brokers.Answer = (_, request) => Metadata(request);
+        _brokers.Response = (_, request) => Metadata(request);
         _admin = new BrokerAdmin(Options());
     }
 
@@ -27,10 +27,10 @@ public sealed class BrokerAdminTests : IDisposable
     [Fact]
     public async Task Describing_a_topic_just_created_outlasts_stale_metadata()
     {
-        Answer<CreateTopicsRequest>((_, _) => Created(ErrorCode.None));
+        Respond<CreateTopicsRequest>((_, _) => Created(ErrorCode.None));
         await _admin.CreateTopicAsync(new NewTopic("orders"));
-        var asked = 0;
-        _brokers.Answer = (_, request) => ++asked <= 4 ? StaleMetadata() : Metadata(request);
+        var sent = 0;
+        _brokers.Response = (_, request) => ++sent <= 4 ? StaleMetadata() : Metadata(request);
 
         Assert.NotNull(await _admin.FindTopicAsync("orders"));
     }
@@ -39,7 +39,7 @@ public sealed class BrokerAdminTests : IDisposable
     public async Task Topic_that_exists_after_an_attempt_with_unknown_outcome_may_be_the_callers_own()
     {
         var errors = new Queue<ErrorCode>([ErrorCode.NotController, ErrorCode.TopicAlreadyExists]);
-        Answer<CreateTopicsRequest>((_, _) => Created(errors.Dequeue()));
+        Respond<CreateTopicsRequest>((_, _) => Created(errors.Dequeue()));
 
         var exists = await Assert.ThrowsAsync<TopicExistsException>(() => _admin.CreateTopicAsync(new NewTopic("orders")));
 
@@ -47,46 +47,46 @@ public sealed class BrokerAdminTests : IDisposable
     }
 
     [Fact]
-    public async Task A_new_topic_is_asked_of_the_controller_with_its_settings_and_most_of_the_time()
+    public async Task CreateTopics_goes_to_the_controller_with_the_configs_and_most_of_the_timeout()
     {
-        Answer<CreateTopicsRequest>((_, _) => Created(ErrorCode.None));
+        Respond<CreateTopicsRequest>((_, _) => Created(ErrorCode.None));
 
         await _admin.CreateTopicAsync(new NewTopic("orders", 3, Configs: new Dictionary<string, string> { ["retention.ms"] = "5" }), timeout: TimeSpan.FromSeconds(10));
 
-        var (port, request) = Assert.Single(Asked<CreateTopicsRequest>());
+        var (port, request) = Assert.Single(Requests<CreateTopicsRequest>());
         var topic = Assert.Single(request.Topics);
         Assert.Equal((3, "orders", 3, -1, 9000), (port, topic.Name, topic.NumPartitions, topic.ReplicationFactor, request.TimeoutMs));
         Assert.Equal(("retention.ms", "5"), (topic.Configs[0].Name, topic.Configs[0].Value));
     }
 
     [Fact]
-    public async Task A_creation_is_repeated_when_another_node_decides_by_now_but_not_when_it_took_too_long()
+    public async Task CreateTopics_is_retried_after_NotController_but_not_after_a_timeout()
     {
         var errors = new Queue<ErrorCode>([ErrorCode.NotController, ErrorCode.None, ErrorCode.RequestTimedOut]);
-        Answer<CreateTopicsRequest>((_, _) => Created(errors.Dequeue()));
+        Respond<CreateTopicsRequest>((_, _) => Created(errors.Dequeue()));
 
         await _admin.CreateTopicAsync(new NewTopic("orders"));
         var late = await Assert.ThrowsAsync<BrokerTimeoutException>(() => _admin.CreateTopicAsync(new NewTopic("orders")));
 
         Assert.StartsWith("Topic 'orders' was not created: RequestTimedOut", late.Message, StringComparison.Ordinal);
-        Assert.Equal(3, Asked<CreateTopicsRequest>().Count);
+        Assert.Equal(3, Requests<CreateTopicsRequest>().Count);
     }
 
     /// <summary>The first controller had started the deletion when it was replaced.</summary>
     [Fact]
-    public async Task A_topic_is_deleted_that_is_gone_when_the_next_controller_is_asked()
+    public async Task Deletion_succeeds_if_the_next_controller_no_longer_has_the_topic()
     {
         var errors = new Queue<ErrorCode>([ErrorCode.NotController, ErrorCode.UnknownTopicOrPartition]);
-        Answer<DeleteTopicsRequest>((_, _) => new DeleteTopicsResponse { Responses = [new() { Name = "orders", ErrorCode = (short)errors.Dequeue() }] });
+        Respond<DeleteTopicsRequest>((_, _) => new DeleteTopicsResponse { Responses = [new() { Name = "orders", ErrorCode = (short)errors.Dequeue() }] });
 
         await _admin.DeleteTopicAsync("orders");
         Assert.Empty(errors);
     }
 
     [Fact]
-    public async Task A_refusal_has_the_brokers_own_words()
+    public async Task Error_includes_the_broker_message()
     {
-        Answer<CreateTopicsRequest>((_, _) => Created(ErrorCode.TopicAlreadyExists, "orders is there"));
+        Respond<CreateTopicsRequest>((_, _) => Created(ErrorCode.TopicAlreadyExists, "orders is there"));
 
         var refused = await Assert.ThrowsAsync<TopicExistsException>(() => _admin.CreateTopicAsync(new NewTopic("orders")));
 
@@ -95,22 +95,22 @@ public sealed class BrokerAdminTests : IDisposable
     }
 
     [Fact]
-    public async Task Topics_are_described_in_the_order_asked_and_an_unknown_one_is_an_error_after_a_second_look()
+    public async Task Topics_are_described_in_request_order_and_an_unknown_one_fails_after_a_retry()
     {
         var topics = await _admin.DescribeTopicsAsync(["orders", "bills"]);
         Assert.Equal(["orders", "bills"], topics.Select(topic => topic.Name));
         Assert.Equal(new NodeId(2), topics[0].Partitions.Single().Leader);
-        _brokers.Got.Clear();
+        _brokers.Received.Clear();
 
         await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => _admin.DescribeTopicsAsync(["orders", "gone"]));
 
-        Assert.Equal([1, 3, 3, 3], _brokers.Got.Select(asked => asked.Port));
+        Assert.Equal([1, 3, 3, 3], _brokers.Received.Select(sent => sent.Port));
     }
 
     [Fact]
-    public async Task A_new_topic_that_a_broker_has_not_heard_of_is_found_by_the_one_that_created_it()
+    public async Task Topic_unknown_to_a_stale_broker_is_found_at_the_controller()
     {
-        Answer<MetadataRequest>((port, request) =>
+        Respond<MetadataRequest>((port, request) =>
         {
             var response = (MetadataResponse)Metadata(request);
             response.Topics.ForEach(topic => topic.ErrorCode = (short)(port == 3 ? ErrorCode.None : ErrorCode.UnknownTopicOrPartition));
@@ -121,16 +121,16 @@ public sealed class BrokerAdminTests : IDisposable
     }
 
     [Fact]
-    public async Task The_list_of_topics_leaves_out_the_brokers_own_unless_asked()
+    public async Task Topic_list_omits_internal_topics_by_default()
     {
         Assert.Equal(["bills", "orders"], (await _admin.ListTopicsAsync()).Select(topic => topic.Name));
         Assert.Equal(["__x", "bills", "orders"], (await _admin.ListTopicsAsync(withInternal: true)).Select(topic => topic.Name));
     }
 
     [Fact]
-    public async Task Offsets_are_asked_of_the_leader_and_again_when_it_has_moved()
+    public async Task ListOffsets_goes_to_the_leader_and_follows_a_leader_change()
     {
-        Answer<ListOffsetsRequest>((port, request) =>
+        Respond<ListOffsetsRequest>((port, request) =>
         {
             _leader = 1;
             return Offsets(request, port == 1 ? ErrorCode.None : ErrorCode.NotLeaderOrFollower);
@@ -138,15 +138,15 @@ public sealed class BrokerAdminTests : IDisposable
 
         Assert.Equal(new FoundOffset(new Offset(42), null), (await _admin.OffsetsAsync([Orders], OffsetSpec.Latest))[Orders]);
 
-        Assert.Equal([2, 1], Asked<ListOffsetsRequest>().Select(asked => asked.Port));
+        Assert.Equal([2, 1], Requests<ListOffsetsRequest>().Select(sent => sent.Port));
         var time = DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_000);
         Assert.Equal(new FoundOffset(new Offset(42), time), (await _admin.OffsetsAsync([Orders], OffsetSpec.AtTimestamp(time)))[Orders]);
         await _admin.OffsetsAsync([Orders], OffsetSpec.ConfirmedLatest);
-        Assert.Equal([false, false, false, true], Asked<ListOffsetsRequest>().Select(asked => asked.Request.ConfirmsLeader));
+        Assert.Equal([false, false, false, true], Requests<ListOffsetsRequest>().Select(sent => sent.Request.ConfirmsLeader));
     }
 
     [Fact]
-    public async Task A_partition_that_nobody_leads_for_all_the_time_is_a_timeout_that_says_so()
+    public async Task Leaderless_partition_times_out_with_LeaderNotAvailable()
     {
         _leader = -1;
 
@@ -164,73 +164,73 @@ public sealed class BrokerAdminTests : IDisposable
     }
 
     [Fact]
-    public async Task A_topic_that_was_just_made_sure_of_is_waited_for_where_nodes_have_not_heard_of_it()
+    public async Task Ensured_topic_is_awaited_while_metadata_is_stale()
     {
         await _admin.EnsureTopicAsync(new NewTopic("orders"));
-        var asked = 0;
-        _brokers.Answer = (_, request) => request is ListOffsetsRequest offsets ? Offsets(offsets, ErrorCode.None)
-            : ++asked <= 4 ? StaleMetadata() : Metadata(request);
+        var sent = 0;
+        _brokers.Response = (_, request) => request is ListOffsetsRequest offsets ? Offsets(offsets, ErrorCode.None)
+            : ++sent <= 4 ? StaleMetadata() : Metadata(request);
 
         Assert.Equal(new Offset(42), (await _admin.OffsetsAsync([Orders], OffsetSpec.Latest))[Orders].Offset);
         await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => _admin.OffsetsAsync([new TopicPartition("gone", 0)], OffsetSpec.Latest));
     }
 
     [Fact]
-    public async Task A_broker_that_says_nothing_is_followed_by_the_next_one()
+    public async Task Unresponsive_broker_is_followed_by_the_next()
     {
         using var admin = new BrokerAdmin(Options() with { ContactPoints = ["n:8", "n:9", "n:1"], ConnectTimeout = TimeSpan.FromSeconds(2) });
         _brokers.Gone.Add(8);
-        _brokers.Answer = (port, request) => port == 9 && _brokers.Gone.Add(9) ? null : Metadata(request);
+        _brokers.Response = (port, request) => port == 9 && _brokers.Gone.Add(9) ? null : Metadata(request);
 
         Assert.NotEmpty(await admin.ListTopicsAsync());
 
-        Assert.Equal([9, 1], _brokers.Got.Select(asked => asked.Port));
+        Assert.Equal([9, 1], _brokers.Received.Select(sent => sent.Port));
     }
 
     [Fact]
-    public async Task Where_nobody_is_a_call_goes_on_trying_or_fails_at_once_as_the_caller_wants()
+    public async Task Unreachable_cluster_is_awaited_or_fails_at_once_as_configured()
     {
         _brokers.Gone.UnionWith([1, 2, 3]);
-        using var hasty = new BrokerAdmin(Options() with { WaitsForBrokers = false });
-        var nobody = await Assert.ThrowsAsync<BrokerUnavailableException>(() => hasty.ListTopicsAsync());
-        Assert.Equal("No broker answers at n:1 (connection refused)", nobody.Message);
+        using var failFast = new BrokerAdmin(Options() with { WaitsForBrokers = false });
+        var unavailable = await Assert.ThrowsAsync<BrokerUnavailableException>(() => failFast.ListTopicsAsync());
+        Assert.Equal("No broker answers at n:1 (connection refused)", unavailable.Message);
 
-        var patient = _admin.ListTopicsAsync();
+        var waiting = _admin.ListTopicsAsync();
         await Assert.ThrowsAsync<BrokerUnavailableException>(() => _admin.ListTopicsAsync(timeout: TimeSpan.FromMilliseconds(100)));
         _brokers.Gone.Clear();
-        Assert.NotEmpty(await patient);
+        Assert.NotEmpty(await waiting);
     }
 
     [Fact]
-    public async Task Where_a_node_has_just_ended_also_a_hasty_call_waits_for_the_one_that_takes_over()
+    public async Task Fail_fast_call_still_waits_for_a_failover()
     {
-        using var hasty = new BrokerAdmin(Options() with { WaitsForBrokers = false });
+        using var failFast = new BrokerAdmin(Options() with { WaitsForBrokers = false });
         _brokers.Gone.Add(2);
-        var asked = 0;
-        _brokers.Answer = (port, request) =>
+        var sent = 0;
+        _brokers.Response = (port, request) =>
         {
             if (request is ListOffsetsRequest)
             {
                 return new ListOffsetsResponse { Topics = [new() { Name = "orders", Partitions = [new() { PartitionIndex = 0, Offset = port }] }] };
             }
 
-            _leader = ++asked < 4 ? 2 : 3;
+            _leader = ++sent < 4 ? 2 : 3;
             return Metadata(request);
         };
 
-        Assert.Equal(3, (await hasty.OffsetsAsync([Orders], OffsetSpec.Latest))[Orders].Offset.Value);
+        Assert.Equal(3, (await failFast.OffsetsAsync([Orders], OffsetSpec.Latest))[Orders].Offset.Value);
     }
 
     [Fact]
-    public async Task A_deletion_whose_answer_was_lost_is_no_failure_when_the_topic_is_gone()
+    public async Task Deletion_with_a_lost_response_succeeds_if_the_topic_is_gone()
     {
-        Answer<DeleteTopicsRequest>((_, _) => new DeleteTopicsResponse { Responses = [new() { Name = "orders", ErrorCode = (short)ErrorCode.UnknownTopicOrPartition }] });
+        Respond<DeleteTopicsRequest>((_, _) => new DeleteTopicsResponse { Responses = [new() { Name = "orders", ErrorCode = (short)ErrorCode.UnknownTopicOrPartition }] });
         await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => _admin.DeleteTopicAsync("orders"));
 
-        var before = Asked<DeleteTopicsRequest>().Count;
+        var before = Requests<DeleteTopicsRequest>().Count;
         _brokers.Lost.Add(ApiKey.DeleteTopics);
         await _admin.DeleteTopicAsync("orders");
-        Assert.Equal(before + 2, Asked<DeleteTopicsRequest>().Count);
+        Assert.Equal(before + 2, Requests<DeleteTopicsRequest>().Count);
     }
 
     /// <summary>BrokerUnavailableException promises that nothing was done, so it must not be thrown here.</summary>
@@ -238,11 +238,11 @@ public sealed class BrokerAdminTests : IDisposable
     public async Task A_deletion_after_which_all_nodes_are_gone_may_have_been_done()
     {
         _brokers.Lost.Add(ApiKey.DeleteTopics);
-        _brokers.Answer = (_, request) =>
+        _brokers.Response = (_, request) =>
         {
             if (request is not DeleteTopicsRequest) return Metadata(request);
             _brokers.Gone.UnionWith([1, 2, 3]);
-            _brokers.Answer = (_, _) => throw new IOException("it is gone");
+            _brokers.Response = (_, _) => throw new IOException("it is gone");
             return new DeleteTopicsResponse();
         };
 
@@ -252,24 +252,24 @@ public sealed class BrokerAdminTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_does_not_wait_hears_that_a_change_whose_answer_was_lost_may_be_done()
+    public async Task Fail_fast_call_reports_an_unknown_outcome_after_a_lost_response()
     {
-        using var hasty = new BrokerAdmin(Options() with { WaitsForBrokers = false });
-        Answer<DeleteTopicsRequest>((_, _) => new DeleteTopicsResponse());
+        using var failFast = new BrokerAdmin(Options() with { WaitsForBrokers = false });
+        Respond<DeleteTopicsRequest>((_, _) => new DeleteTopicsResponse());
         _brokers.Lost.Add(ApiKey.DeleteTopics);
 
-        var doubt = await Assert.ThrowsAsync<BrokerTimeoutException>(() => hasty.DeleteTopicAsync("orders"));
+        var doubt = await Assert.ThrowsAsync<BrokerTimeoutException>(() => failFast.DeleteTopicAsync("orders"));
 
         Assert.StartsWith("Topic 'orders' was not deleted, or only the response was lost: check whether it was done. Broker n:", doubt.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_node_that_is_starting_is_passed_over_or_waited_for_also_by_a_hasty_call()
+    public async Task Starting_node_is_skipped_or_awaited_even_by_a_fail_fast_call()
     {
         _brokers.Starting.UnionWith([1, 2]);
-        using var hasty = new BrokerAdmin(Options() with { WaitsForBrokers = false, ContactPoints = ["n:1", "n:2", "n:3"] });
-        Assert.NotEmpty(await hasty.ListTopicsAsync());
-        Assert.Equal([3], _brokers.Got.Select(asked => asked.Port));
+        using var failFast = new BrokerAdmin(Options() with { WaitsForBrokers = false, ContactPoints = ["n:1", "n:2", "n:3"] });
+        Assert.NotEmpty(await failFast.ListTopicsAsync());
+        Assert.Equal([3], _brokers.Received.Select(sent => sent.Port));
 
         _brokers.Starting.Add(3);
         var timeout = TimeSpan.FromMilliseconds(200);
@@ -280,13 +280,13 @@ public sealed class BrokerAdminTests : IDisposable
         clock.Release();
         var late = await Assert.ThrowsAsync<BrokerTimeoutException>(() => listing);
         Assert.EndsWith(": it is starting, or requires authentication (security.protocol)", late.Message, StringComparison.Ordinal);
-        var patient = early.ListTopicsAsync();
+        var waiting = early.ListTopicsAsync();
         _brokers.Starting.Clear();
-        Assert.NotEmpty(await patient);
+        Assert.NotEmpty(await waiting);
     }
 
     [Fact]
-    public async Task Where_no_broker_has_ever_been_a_call_ends_soon_and_a_lost_cluster_is_waited_for()
+    public async Task Call_fails_early_before_first_contact_and_waits_for_a_known_cluster()
     {
         using var admin = new BrokerAdmin(Options() with { ContactPoints = ["n:1", "n:2"], FirstContactTimeout = TimeSpan.FromMilliseconds(100), RequestTimeout = TimeSpan.FromHours(1) });
         _brokers.Gone.UnionWith([1, 2, 3]);
@@ -296,19 +296,19 @@ public sealed class BrokerAdminTests : IDisposable
         _brokers.Gone.Clear();
         Assert.NotEmpty(await admin.ListTopicsAsync());
         _brokers.Gone.UnionWith([1, 2, 3]);
-        _brokers.Answer = (_, _) => throw new IOException("it is restarting");
-        var patient = admin.ListTopicsAsync();
+        _brokers.Response = (_, _) => throw new IOException("it is restarting");
+        var waiting = admin.ListTopicsAsync();
         await Assert.ThrowsAnyAsync<BrokerException>(() => admin.ListTopicsAsync(timeout: TimeSpan.FromMilliseconds(500)));
-        Assert.False(patient.IsCompleted);
-        _brokers.Answer = (_, request) => Metadata(request);
+        Assert.False(waiting.IsCompleted);
+        _brokers.Response = (_, request) => Metadata(request);
         _brokers.Gone.Clear();
-        Assert.NotEmpty(await FakeCluster.Outcome(patient));
+        Assert.NotEmpty(await FakeCluster.Outcome(waiting));
     }
 
     [Fact]
-    public async Task What_is_under_way_when_the_administration_ends_says_so()
+    public async Task Pending_calls_fail_when_the_client_is_disposed()
     {
-        _brokers.Answer = (_, _) => null;
+        _brokers.Response = (_, _) => null;
         var pending = _admin.ListTopicsAsync();
         _admin.Dispose();
         await Assert.ThrowsAsync<ClientClosedException>(() => pending);
@@ -319,7 +319,7 @@ public sealed class BrokerAdminTests : IDisposable
     public async Task Members_of_a_classic_group_are_shown_with_what_they_read()
     {
         _brokers.Missing.Add(ApiKey.ConsumerGroupDescribe);
-        Answer<DescribeGroupsRequest>((_, _) => new DescribeGroupsResponse
+        Respond<DescribeGroupsRequest>((_, _) => new DescribeGroupsResponse
         {
             Groups =
             [
@@ -347,29 +347,29 @@ public sealed class BrokerAdminTests : IDisposable
     }
 
     [Fact]
-    public async Task A_coordinator_that_is_loading_is_asked_again_and_one_that_has_changed_is_followed()
+    public async Task Loading_coordinator_is_retried_and_a_new_one_is_followed()
     {
         var errors = new Queue<ErrorCode>([ErrorCode.CoordinatorLoadInProgress, ErrorCode.NotCoordinator, ErrorCode.None]);
-        Answer<DeleteGroupsRequest>((_, _) =>
+        Respond<DeleteGroupsRequest>((_, _) =>
         {
-            var answer = new DeleteGroupsResponse { Results = [new() { GroupId = "g", ErrorCode = (short)errors.Dequeue() }] };
+            var respond = new DeleteGroupsResponse { Results = [new() { GroupId = "g", ErrorCode = (short)errors.Dequeue() }] };
             _coordinator = errors.Count == 1 ? 1 : 2;
-            return answer;
+            return respond;
         });
 
         await _admin.DeleteGroupAsync("g");
 
-        Assert.Equal([2, 2, 1], Asked<DeleteGroupsRequest>().Select(asked => asked.Port));
+        Assert.Equal([2, 2, 1], Requests<DeleteGroupsRequest>().Select(sent => sent.Port));
     }
 
     [Fact]
     public async Task A_group_with_members_is_not_deleted_and_keeps_its_offsets()
     {
-        Answer<DeleteGroupsRequest>((_, _) => new DeleteGroupsResponse { Results = [new() { GroupId = "g", ErrorCode = (short)ErrorCode.NonEmptyGroup }] });
+        Respond<DeleteGroupsRequest>((_, _) => new DeleteGroupsResponse { Results = [new() { GroupId = "g", ErrorCode = (short)ErrorCode.NonEmptyGroup }] });
         var delete = await Assert.ThrowsAsync<GroupException>(() => _admin.DeleteGroupAsync("g"));
         Assert.Contains("it has members", delete.Message, StringComparison.Ordinal);
 
-        Answer<OffsetCommitRequest>((_, _) => new OffsetCommitResponse
+        Respond<OffsetCommitRequest>((_, _) => new OffsetCommitResponse
         {
             Topics = [new() { Name = "orders", Partitions = [new() { PartitionIndex = 1, ErrorCode = (short)ErrorCode.UnknownMemberId }, new() { PartitionIndex = 0 }] }],
         });
@@ -382,15 +382,15 @@ public sealed class BrokerAdminTests : IDisposable
     [Fact]
     public async Task Groups_are_listed_from_every_node()
     {
-        Answer<ListGroupsRequest>((port, _) => new ListGroupsResponse { Groups = [new() { GroupId = $"g-{4 - port}", ProtocolType = "consumer", GroupState = "Stable" }] });
+        Respond<ListGroupsRequest>((port, _) => new ListGroupsResponse { Groups = [new() { GroupId = $"g-{4 - port}", ProtocolType = "consumer", GroupState = "Stable" }] });
         Assert.Equal(["g-1", "g-2", "g-3"], (await _admin.ListGroupsAsync()).Select(group => group.GroupId));
     }
 
     [Fact]
-    public async Task Partitions_that_cannot_move_are_named_and_those_without_a_move_are_no_failure()
+    public async Task Failed_reassignments_are_named_and_cancelling_none_is_not_an_error()
     {
         var errors = new[] { ErrorCode.NoReassignmentInProgress, ErrorCode.None };
-        Answer<AlterPartitionReassignmentsRequest>((_, request) => new AlterPartitionReassignmentsResponse
+        Respond<AlterPartitionReassignmentsRequest>((_, request) => new AlterPartitionReassignmentsResponse
         {
             Responses = [.. request.Topics.Select(topic => new AlterPartitionReassignmentsResponse.ReassignableTopicResponse
             {
@@ -411,7 +411,7 @@ public sealed class BrokerAdminTests : IDisposable
     }
 
     [Fact]
-    public async Task What_a_broker_does_not_serve_is_said_at_once()
+    public async Task Unsupported_API_fails_at_once()
     {
         _brokers.Missing.Add(ApiKey.ListPartitionReassignments);
         Assert.Equal(SessionError.UnsupportedVersion, (await Assert.ThrowsAsync<BrokerException>(() => _admin.ListMovesAsync())).Error);
@@ -424,10 +424,10 @@ public sealed class BrokerAdminTests : IDisposable
     };
 
     /// <summary>Scripts the response to one request type. Metadata requests are still served.</summary>
-    private void Answer<T>(Func<int, T, IResponse> answer)
-        where T : IRequest => _brokers.Answer = (port, request) => request is T asked ? answer(port, asked) : Metadata(request);
+    private void Respond<T>(Func<int, T, IResponse> respond)
+        where T : IRequest => _brokers.Response = (port, request) => request is T sent ? respond(port, sent) : Metadata(request);
 
-    private List<(int Port, T Request)> Asked<T>() => [.. _brokers.Got.Where(asked => asked.Request is T).Select(asked => (asked.Port, (T)asked.Request))];
+    private List<(int Port, T Request)> Requests<T>() => [.. _brokers.Received.Where(sent => sent.Request is T).Select(sent => (sent.Port, (T)sent.Request))];
 
     private IResponse Metadata(IRequest request)
     {

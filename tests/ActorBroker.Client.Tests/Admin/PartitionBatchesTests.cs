@@ -13,19 +13,19 @@ public sealed class PartitionBatchesTests(RemoteNode remote) : IClassFixture<Rem
     private BrokerAdmin Admin => remote.Client.Admin;
 
     [Fact]
-    public async Task Batches_are_read_as_they_were_written_and_reading_goes_on_behind_them()
+    public async Task Batches_are_read_as_written_and_the_next_offset_follows_them()
     {
-        var there = await NewPartitionAsync("as-written");
+        var partition = await NewPartitionAsync("as-written");
         var producer = await Admin.NewProducerAsync();
         ReadOnlyMemory<byte>[] written = [Batch(producer, 0, "a", "b"), Batch(producer, 2, "c"), Batch(producer, 3, CompressionCodec.Gzip, "d", "e")];
 
-        await there.AppendAsync(written);
-        var read = await there.ReadAsync(Offset.Zero, AllBytes);
+        await partition.AppendAsync(written);
+        var read = await partition.ReadAsync(Offset.Zero, AllBytes);
 
         var piece = Assert.Single(read.Pieces);
         Assert.Equal(written.SelectMany(batch => PayloadOf(batch).ToArray()), Batches(piece).SelectMany(batch => PayloadOf(batch).ToArray()));
         Assert.Equal(new Offset(5), read.Next);
-        var end = await there.ReadAsync(read.Next, AllBytes);
+        var end = await partition.ReadAsync(read.Next, AllBytes);
         Assert.Empty(end.Pieces);
         Assert.Equal(read.Next, end.Next);
     }
@@ -33,11 +33,11 @@ public sealed class PartitionBatchesTests(RemoteNode remote) : IClassFixture<Rem
     [Fact]
     public async Task Records_before_the_offset_that_is_asked_for_are_cut_off()
     {
-        var there = await NewPartitionAsync("cut");
+        var partition = await NewPartitionAsync("cut");
         var producer = await Admin.NewProducerAsync();
-        await there.AppendAsync([Batch(producer, 0, CompressionCodec.Lz4, "a", "b", "c", "d")]);
+        await partition.AppendAsync([Batch(producer, 0, CompressionCodec.Lz4, "a", "b", "c", "d")]);
 
-        var read = await there.ReadAsync(new Offset(2), AllBytes);
+        var read = await partition.ReadAsync(new Offset(2), AllBytes);
 
         var bytes = Assert.Single(read.Pieces);
         Assert.Equal(BatchError.None, BatchView.Read(bytes.Span, AllBytes, out var batch));
@@ -46,43 +46,43 @@ public sealed class PartitionBatchesTests(RemoteNode remote) : IClassFixture<Rem
     }
 
     [Fact]
-    public async Task What_was_written_and_never_answered_is_not_written_again()
+    public async Task Batch_resent_after_a_lost_response_is_deduplicated()
     {
-        var there = await NewPartitionAsync("unanswered");
+        var partition = await NewPartitionAsync("unanswered");
         var producer = await Admin.NewProducerAsync();
         using (remote.Node.Faults.DropAnswer(ApiKey.Produce, times: 1, topic: "unanswered"))
         {
-            var lost = there.AppendAsync([Batch(producer, 0, "a"), Batch(producer, 1, "b")], TimeSpan.FromSeconds(1));
+            var lost = partition.AppendAsync([Batch(producer, 0, "a"), Batch(producer, 1, "b")], TimeSpan.FromSeconds(1));
             await Assert.ThrowsAsync<BrokerTimeoutException>(() => lost);
         }
 
         remote.Node.Faults.CutConnections();
-        await new PartitionBatches(Admin, there.Partition).AppendAsync([Batch(producer, 0, "a"), Batch(producer, 1, "b"), Batch(producer, 2, "c")]);
+        await new PartitionBatches(Admin, partition.Partition).AppendAsync([Batch(producer, 0, "a"), Batch(producer, 1, "b"), Batch(producer, 2, "c")]);
 
         Assert.Equal(["a", "b", "c"], (await remote.Node.ReadAsync("unanswered")).Select(record => record.ValueText));
     }
 
     [Fact]
-    public async Task A_refusal_that_passes_is_waited_for_and_the_order_stays()
+    public async Task Retriable_error_is_retried_and_order_is_preserved()
     {
-        var there = await NewPartitionAsync("refused");
+        var partition = await NewPartitionAsync("refused");
         var producer = await Admin.NewProducerAsync();
         using var refused = remote.Node.Faults.Refuse(ApiKey.Produce, ErrorCode.NotEnoughReplicas, times: 1, topic: "refused");
 
-        await there.AppendAsync([.. Enumerable.Range(0, PartitionBatches.BatchesMax).Select(i => Batch(producer, i, $"{i}"))]);
+        await partition.AppendAsync([.. Enumerable.Range(0, PartitionBatches.BatchesMax).Select(i => Batch(producer, i, $"{i}"))]);
 
         Assert.Equal(1, refused.Felt);
         Assert.Equal(["0", "1", "2", "3", "4"], (await remote.Node.ReadAsync("refused")).Select(record => record.ValueText));
     }
 
     [Fact]
-    public async Task What_is_not_there_is_said()
+    public async Task Missing_offset_or_partition_and_too_many_batches_are_errors()
     {
-        var there = await NewPartitionAsync("small");
+        var partition = await NewPartitionAsync("small");
 
-        await Assert.ThrowsAsync<OffsetOutOfRangeException>(() => there.ReadAsync(new Offset(7), AllBytes));
+        await Assert.ThrowsAsync<OffsetOutOfRangeException>(() => partition.ReadAsync(new Offset(7), AllBytes));
         await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => new PartitionBatches(Admin, new TopicPartition("small", 3)).ReadAsync(Offset.Zero, AllBytes));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => there.AppendAsync(new ReadOnlyMemory<byte>[PartitionBatches.BatchesMax + 1]));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => partition.AppendAsync(new ReadOnlyMemory<byte>[PartitionBatches.BatchesMax + 1]));
     }
 
     private async Task<PartitionBatches> NewPartitionAsync(string topic)

@@ -13,7 +13,7 @@ public sealed class ClusterRefreshTests : IDisposable
     public void Dispose() => _world.Dispose();
 
     [Fact]
-    public async Task A_refresh_publishes_what_the_contact_point_says()
+    public async Task Refresh_publishes_the_metadata_of_the_contact_point()
     {
         var view = await SimulatedWorld.Outcome(Refresh("orders"));
 
@@ -27,37 +27,37 @@ public sealed class ClusterRefreshTests : IDisposable
     }
 
     [Fact]
-    public async Task A_hundred_refreshes_at_a_time_are_two_questions()
+    public async Task Hundred_concurrent_refreshes_send_two_requests()
     {
         var refreshes = Enumerable.Range(0, 100).Select(i => Refresh("topic-" + i)).ToArray();
         _world.Pass(TimeSpan.FromSeconds(1));
         var views = await SimulatedWorld.Outcome(Task.WhenAll(refreshes));
 
-        Assert.Equal(2, _world.Got.Count);
-        Assert.Equal(99, ((DescribeCluster)_world.Got[1].Request).Topics!.Value.Length);
+        Assert.Equal(2, _world.Received.Count);
+        Assert.Equal(99, ((DescribeCluster)_world.Received[1].Request).Topics!.Value.Length);
         Assert.Equal(100, views[^1].Topics.Count);
     }
 
     [Fact]
-    public async Task What_the_view_has_is_not_asked_again_until_somebody_finds_it_wanting()
+    public async Task Cached_metadata_is_not_refetched_until_a_caller_needs_a_newer_view()
     {
         var view = await SimulatedWorld.Outcome(Refresh("orders"));
         var same = await SimulatedWorld.Outcome(_world.Cluster.RefreshAsync(["orders"], false, view.Number - 1, default));
         Assert.Same(view, same);
-        Assert.Single(_world.Got);
+        Assert.Single(_world.Received);
 
         var newer = _world.Cluster.RefreshAsync(["orders"], false, view.Number, default);
         _world.Pass(TimeSpan.FromSeconds(1));
 
         Assert.Equal(view.Number + 1, (await SimulatedWorld.Outcome(newer)).Number);
-        Assert.Equal(2, _world.Got.Count);
+        Assert.Equal(2, _world.Received.Count);
     }
 
     [Fact]
-    public async Task Refreshes_in_succession_come_slower_and_slower_and_at_once_after_a_quiet_time()
+    public async Task Consecutive_refreshes_back_off_and_the_first_after_an_idle_period_is_immediate()
     {
         var begun = _world.Now;
-        var first = _world.Got.Count;
+        var first = _world.Received.Count;
         var refresh = Task.CompletedTask;
         for (var asked = -1L; _world.Now - begun < TimeSpan.FromSeconds(10); _world.Pass(TimeSpan.FromMilliseconds(10)))
         {
@@ -68,32 +68,32 @@ public sealed class ClusterRefreshTests : IDisposable
             }
         }
 
-        Assert.InRange(_world.Got.Count - first, 5, 20);
+        Assert.InRange(_world.Received.Count - first, 5, 20);
         _world.Pass(TimeSpan.FromSeconds(5));
         await refresh;
         var quiet = _world.Now;
         await SimulatedWorld.Outcome(_world.Cluster.RefreshAsync(["orders"], false, _world.Cluster.View.Number, default));
-        Assert.Equal(quiet, _world.Got[^1].At);
+        Assert.Equal(quiet, _world.Received[^1].At);
     }
 
     [Fact]
-    public async Task Topics_are_created_only_for_those_who_want_that()
+    public async Task Topics_are_auto_created_only_for_callers_that_request_it()
     {
         var plain = Refresh("plain");
         var created = _world.Cluster.RefreshAsync(["created"], createMissing: true, -1, default);
         _world.Pass(TimeSpan.FromSeconds(1));
         await SimulatedWorld.Outcome(Task.WhenAll(plain, created));
 
-        var creating = Assert.Single(_world.Got, got => ((DescribeCluster)got.Request).CreateMissing);
+        var creating = Assert.Single(_world.Received, got => ((DescribeCluster)got.Request).CreateMissing);
         Assert.Equal(["created"], ((DescribeCluster)creating.Request).Topics!.Value.ToArray());
     }
 
     [Fact]
-    public async Task A_topic_that_is_missing_is_in_the_view_with_its_error_and_asked_again_to_create_it()
+    public async Task Missing_topic_is_cached_with_its_error_and_requested_again_for_auto_creation()
     {
-        _world.Answer = request => FakeAnswers.Describe() with
+        _world.Response = request => FakeResponses.Describe() with
         {
-            Topics = [FakeAnswers.Topic("new", error: ((DescribeCluster)request).CreateMissing ? SessionError.None : SessionError.UnknownTopicOrPartition)],
+            Topics = [FakeResponses.Topic("new", error: ((DescribeCluster)request).CreateMissing ? SessionError.None : SessionError.UnknownTopicOrPartition)],
         };
         var without = await SimulatedWorld.Outcome(Refresh("new"));
         Assert.Equal(SessionError.UnknownTopicOrPartition, without.Topics["new"].Error);
@@ -108,40 +108,40 @@ public sealed class ClusterRefreshTests : IDisposable
     public async Task The_view_of_all_topics_forgets_those_that_are_gone()
     {
         await SimulatedWorld.Outcome(Refresh("old"));
-        _world.Answer = _ => FakeAnswers.Describe("new");
+        _world.Response = _ => FakeResponses.Describe("new");
 
         var all = _world.Cluster.RefreshAsync(null, false, -1, default);
         _world.Pass(TimeSpan.FromSeconds(1));
 
         Assert.Equal(["new"], (await SimulatedWorld.Outcome(all)).Topics.Keys);
-        Assert.Null(((DescribeCluster)_world.Got[^1].Request).Topics);
+        Assert.Null(((DescribeCluster)_world.Received[^1].Request).Topics);
     }
 
     [Fact]
-    public async Task An_old_view_is_renewed_without_anybody_asking()
+    public async Task Metadata_is_refreshed_automatically_at_its_max_age()
     {
         var view = await SimulatedWorld.Outcome(Refresh("orders"));
 
         _world.Pass(_world.Settings.MetadataMaxAge + TimeSpan.FromSeconds(1));
 
         Assert.True(_world.Cluster.View.Number > view.Number);
-        Assert.Equal(["orders"], ((DescribeCluster)_world.Got[^1].Request).Topics!.Value.ToArray());
+        Assert.Equal(["orders"], ((DescribeCluster)_world.Received[^1].Request).Topics!.Value.ToArray());
     }
 
     [Fact]
     public async Task A_topic_that_does_not_exist_is_forgotten_in_time()
     {
-        _world.Answer = request => FakeAnswers.Describe() with { Topics = [.. ((DescribeCluster)request).Topics!.Value.Select(name => FakeAnswers.Topic(name, error: SessionError.UnknownTopicOrPartition))] };
+        _world.Response = request => FakeResponses.Describe() with { Topics = [.. ((DescribeCluster)request).Topics!.Value.Select(name => FakeResponses.Topic(name, error: SessionError.UnknownTopicOrPartition))] };
         await SimulatedWorld.Outcome(Refresh("typo"));
 
         _world.Pass(_world.Settings.MetadataMaxAge + TimeSpan.FromSeconds(1));
 
         Assert.Empty(_world.Cluster.View.Topics);
-        Assert.Empty(((DescribeCluster)_world.Got[^1].Request).Topics!.Value);
+        Assert.Empty(((DescribeCluster)_world.Received[^1].Request).Topics!.Value);
     }
 
     [Fact]
-    public async Task News_of_one_topic_are_no_news_of_another()
+    public async Task Refresh_of_one_topic_does_not_count_as_a_refresh_of_another()
     {
         var view = await SimulatedWorld.Outcome(_world.Cluster.RefreshAsync(["a", "b"], false, -1, default));
         var a = _world.Cluster.RefreshAsync(["a"], false, view.Number, default);
@@ -152,15 +152,15 @@ public sealed class ClusterRefreshTests : IDisposable
         _world.Pass(TimeSpan.FromSeconds(1));
         await SimulatedWorld.Outcome(b);
 
-        Assert.Equal(["a,b", "a", "b"], _world.Got.Select(got => string.Join(',', ((DescribeCluster)got.Request).Topics!.Value)));
+        Assert.Equal(["a,b", "a", "b"], _world.Received.Select(got => string.Join(',', ((DescribeCluster)got.Request).Topics!.Value)));
     }
 
     [Fact]
     public async Task A_leader_of_an_older_epoch_does_not_replace_a_newer_one()
     {
-        _world.Answer = _ => FakeAnswers.Describe() with { Topics = [FakeAnswers.Topic("orders", epoch: 7, leader: 2)] };
+        _world.Response = _ => FakeResponses.Describe() with { Topics = [FakeResponses.Topic("orders", epoch: 7, leader: 2)] };
         var view = await SimulatedWorld.Outcome(Refresh("orders"));
-        _world.Answer = _ => FakeAnswers.Describe() with { Topics = [FakeAnswers.Topic("orders", epoch: 6, leader: 1)] };
+        _world.Response = _ => FakeResponses.Describe() with { Topics = [FakeResponses.Topic("orders", epoch: 6, leader: 1)] };
 
         var next = _world.Cluster.RefreshAsync(["orders"], false, view.Number, default);
         _world.Pass(TimeSpan.FromSeconds(1));
@@ -169,7 +169,7 @@ public sealed class ClusterRefreshTests : IDisposable
     }
 
     [Fact]
-    public async Task A_refresh_that_nobody_answers_says_so_and_the_next_one_works()
+    public async Task Refresh_fails_while_the_broker_is_unreachable_and_then_recovers()
     {
         _world.StopNode();
         var lost = Refresh("orders");
@@ -187,13 +187,13 @@ public sealed class ClusterRefreshTests : IDisposable
     [Fact]
     public async Task A_refresh_that_is_cancelled_leaves_the_others_alone()
     {
-        _world.Answer = _ => null;
+        _world.Response = _ => null;
         using var cancellation = new CancellationTokenSource();
         var cancelled = _world.Cluster.RefreshAsync(["a"], false, -1, cancellation.Token);
         var kept = Refresh("b");
 
         await cancellation.CancelAsync();
-        _world.Answer = request => FakeAnswers.Describe(((DescribeCluster)request).Topics!.Value);
+        _world.Response = request => FakeResponses.Describe(((DescribeCluster)request).Topics!.Value);
         _world.Pass(TimeSpan.FromSeconds(20));
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => SimulatedWorld.Outcome(cancelled));

@@ -9,60 +9,60 @@ public sealed class ClusterRequestTests
     private static readonly JoinGroup Join = new("g", "", "", "", [], 1000, 1000);
 
     [Fact]
-    public async Task A_node_that_says_nothing_is_left_after_the_connect_timeout()
+    public async Task Unresponsive_node_is_abandoned_after_the_connect_timeout()
     {
         using var world = new SimulatedWorld(SimulatedWorld.Here, SimulatedWorld.Gone);
-        world.Answer = _ => world.Got.Count == 1 ? null : FakeAnswers.Describe();
+        world.Response = _ => world.Received.Count == 1 ? null : FakeResponses.Describe();
         var request = Nodes(world);
         world.Pass(world.Settings.ConnectTimeout + TimeSpan.FromMilliseconds(60));
         await SimulatedWorld.Outcome(request);
 
-        Assert.Equal([0, 5050], world.Got.Select(got => (int)got.At.TotalMilliseconds));
+        Assert.Equal([0, 5050], world.Received.Select(got => (int)got.At.TotalMilliseconds));
     }
 
     [Fact]
-    public async Task An_address_where_nobody_is_costs_no_time_and_the_one_that_answered_comes_first_from_then_on()
+    public async Task Unreachable_address_is_skipped_at_once_and_the_responding_one_is_tried_first_afterwards()
     {
         using var world = new SimulatedWorld(SimulatedWorld.Gone, SimulatedWorld.Here);
-        world.Answer = _ => FakeAnswers.Describe();
+        world.Response = _ => FakeResponses.Describe();
 
         await SimulatedWorld.Outcome(Nodes(world));
 
-        Assert.Equal(TimeSpan.Zero, world.Got[0].At);
+        Assert.Equal(TimeSpan.Zero, world.Received[0].At);
         Assert.Equal([SimulatedWorld.Here, SimulatedWorld.Gone], world.Cluster.Contacts.InOrder(world.Cluster.View.Nodes.Values).ToArray());
     }
 
     [Fact]
-    public async Task A_node_that_is_busy_is_asked_again_after_longer_and_longer_pauses()
+    public async Task Overloaded_node_is_retried_with_exponential_backoff()
     {
         using var world = new SimulatedWorld();
-        world.Answer = _ => world.Got.Count < 5 ? new RequestRefused(SessionError.Overloaded, "too much") : FakeAnswers.Describe();
+        world.Response = _ => world.Received.Count < 5 ? new RequestRefused(SessionError.Overloaded, "too much") : FakeResponses.Describe();
         var request = Nodes(world);
         world.Pass(TimeSpan.FromSeconds(2));
         await SimulatedWorld.Outcome(request);
 
-        Assert.Equal([0, 50, 150, 350, 750], world.Got.Select(got => (int)got.At.TotalMilliseconds));
+        Assert.Equal([0, 50, 150, 350, 750], world.Received.Select(got => (int)got.At.TotalMilliseconds));
     }
 
     [Fact]
-    public async Task A_refusal_that_says_no_is_told_at_once()
+    public async Task Fatal_error_fails_the_request_at_once()
     {
         using var world = new SimulatedWorld();
-        world.Answer = _ => new RequestRefused(SessionError.TopicExists, "orders is there");
+        world.Response = _ => new RequestRefused(SessionError.TopicExists, "orders is there");
 
         var error = await Assert.ThrowsAsync<TopicExistsException>(
             () => SimulatedWorld.Outcome(Nodes(world)));
 
         Assert.Contains("orders is there", error.Message, StringComparison.Ordinal);
         Assert.False(error.IsRetriable);
-        Assert.Single(world.Got);
+        Assert.Single(world.Received);
     }
 
     [Fact]
-    public async Task The_deadline_says_what_was_tried_how_often_and_what_came_last()
+    public async Task Timeout_reports_the_attempts_and_the_last_error()
     {
         using var world = new SimulatedWorld();
-        world.Answer = _ => new RequestRefused(SessionError.CoordinatorLoading, "reading __consumer_offsets-7");
+        world.Response = _ => new RequestRefused(SessionError.CoordinatorLoading, "reading __consumer_offsets-7");
         var request = Nodes(world);
         world.Pass(Timeout);
 
@@ -70,12 +70,12 @@ public sealed class ClusterRequestTests
 
         Assert.Equal(SessionError.CoordinatorLoading, error.Error);
         Assert.True(error.IsRetriable);
-        Assert.Contains($"{world.Got.Count} attempts: {SimulatedWorld.Here} ({world.Got.Count}×)", error.Message, StringComparison.Ordinal);
+        Assert.Contains($"{world.Received.Count} attempts: {SimulatedWorld.Here} ({world.Received.Count}×)", error.Message, StringComparison.Ordinal);
         Assert.Contains("reading __consumer_offsets-7", error.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Where_no_broker_has_ever_been_a_request_ends_soon_with_what_is_wrong_at_each_address()
+    public async Task Request_fails_early_before_first_contact_with_the_failure_of_each_address()
     {
         using var world = new SimulatedWorld(SimulatedWorld.Gone, "typo:9092");
         var request = Nodes(world);
@@ -89,7 +89,7 @@ public sealed class ClusterRequestTests
     }
 
     [Fact]
-    public async Task A_cluster_that_is_lost_is_waited_for_with_an_early_warning_and_one_a_minute()
+    public async Task Lost_cluster_is_awaited_with_an_early_warning_and_then_one_a_minute()
     {
         using var world = new SimulatedWorld();
         await SimulatedWorld.Outcome(Nodes(world));
@@ -103,14 +103,14 @@ public sealed class ClusterRequestTests
         world.Pass(TimeSpan.FromSeconds(150));
         Assert.Equal(3, world.Warnings.Count);
 
-        world.Answer = _ => new GroupJoined(SessionError.None, 1, "", "", "", []);
+        world.Response = _ => new GroupJoined(SessionError.None, 1, "", "", "", []);
         world.StartNode();
         world.Pass(TimeSpan.FromSeconds(2));
         await SimulatedWorld.Outcome(request);
     }
 
     [Fact]
-    public async Task A_lost_cluster_is_an_error_with_its_reason_when_the_time_is_over()
+    public async Task Lost_cluster_fails_the_request_at_its_timeout_with_the_reason()
     {
         using var world = new SimulatedWorld();
         await SimulatedWorld.Outcome(Nodes(world));
@@ -126,28 +126,28 @@ public sealed class ClusterRequestTests
     }
 
     [Fact]
-    public async Task A_request_that_the_node_may_hold_is_not_sent_twice_while_the_node_lives()
+    public async Task Long_polling_request_is_not_resent_while_its_node_is_alive()
     {
         using var world = new SimulatedWorld();
-        world.Answer = _ => null;
+        world.Response = _ => null;
         var request = world.Cluster.AskAnyAsync<GroupJoined>(Join, Timeout, default);
         world.Pass(TimeSpan.FromSeconds(15));
-        Assert.Single(world.Got);
+        Assert.Single(world.Received);
 
         world.StopNode();
-        world.Answer = _ => new GroupJoined(SessionError.None, 1, "", "", "", []);
+        world.Response = _ => new GroupJoined(SessionError.None, 1, "", "", "", []);
         world.StartNode();
         world.Pass(TimeSpan.FromSeconds(1));
 
         await SimulatedWorld.Outcome(request);
-        Assert.Equal(2, world.Got.Count);
+        Assert.Equal(2, world.Received.Count);
     }
 
     [Fact]
-    public async Task An_answer_of_another_kind_is_an_error_of_its_own()
+    public async Task Response_of_an_unexpected_type_is_an_error()
     {
         using var world = new SimulatedWorld();
-        world.Answer = _ => new GroupReply(SessionError.None);
+        world.Response = _ => new GroupReply(SessionError.None);
 
         var error = await Assert.ThrowsAsync<BrokerException>(() => SimulatedWorld.Outcome(Nodes(world)));
 
@@ -158,7 +158,7 @@ public sealed class ClusterRequestTests
     public async Task A_cancelled_request_is_sent_no_more()
     {
         using var world = new SimulatedWorld();
-        world.Answer = _ => new RequestRefused(SessionError.Overloaded, "");
+        world.Response = _ => new RequestRefused(SessionError.Overloaded, "");
         using var cancellation = new CancellationTokenSource();
         var request = world.Cluster.AskAnyAsync<ClusterDescribed>(new DescribeCluster([], false), Timeout, cancellation.Token);
 
@@ -166,14 +166,14 @@ public sealed class ClusterRequestTests
         world.Pass(TimeSpan.FromSeconds(5));
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => SimulatedWorld.Outcome(request));
-        Assert.Single(world.Got);
+        Assert.Single(world.Received);
     }
 
     [Fact]
-    public async Task Everything_fails_by_name_when_the_actor_system_has_ended()
+    public async Task Requests_fail_with_ClientClosedException_after_the_actor_system_terminates()
     {
         using var world = new SimulatedWorld();
-        world.Answer = _ => null;
+        world.Response = _ => null;
         var pending = Nodes(world);
         var refresh = world.Cluster.RefreshAsync([], false, -1, default);
 
@@ -186,37 +186,37 @@ public sealed class ClusterRequestTests
     }
 
     [Fact]
-    public async Task A_groups_coordinator_is_looked_for_among_all_nodes_and_in_a_new_view()
+    public async Task Coordinator_is_searched_among_all_nodes_and_in_refreshed_metadata()
     {
         using var world = new SimulatedWorld(SimulatedWorld.Gone, SimulatedWorld.Here);
-        world.Answer = request => request is DescribeCluster describe ? FakeAnswers.Describe(describe.Topics ?? [])
-            : Asked(world) < 3 ? new RequestRefused(SessionError.NotCoordinator, "ask another one")
+        world.Response = request => request is DescribeCluster describe ? FakeResponses.Describe(describe.Topics ?? [])
+            : HeartbeatCount(world) < 3 ? new RequestRefused(SessionError.NotCoordinator, "ask another one")
             : new GroupReply(SessionError.None);
 
         var request = Heartbeat(world, "g");
         world.Pass(TimeSpan.FromSeconds(1));
         await SimulatedWorld.Outcome(request);
 
-        Assert.Equal(3, Asked(world));
-        Assert.Contains(world.Got, got => got.Request is DescribeCluster);
+        Assert.Equal(3, HeartbeatCount(world));
+        Assert.Contains(world.Received, got => got.Request is DescribeCluster);
     }
 
     [Fact]
-    public async Task The_node_that_coordinates_a_group_is_asked_first_from_then_on_and_also_while_it_reads_the_group()
+    public async Task Coordinator_is_cached_and_tried_first_even_while_it_is_loading()
     {
         using var world = new SimulatedWorld(SimulatedWorld.Gone, SimulatedWorld.Here);
-        world.Answer = _ => world.Got.Count == 1 ? new GroupReply(SessionError.CoordinatorLoading) : new GroupReply(SessionError.None);
+        world.Response = _ => world.Received.Count == 1 ? new GroupReply(SessionError.CoordinatorLoading) : new GroupReply(SessionError.None);
         var request = Heartbeat(world, "g");
         world.Pass(TimeSpan.FromMilliseconds(60));
         await SimulatedWorld.Outcome(request);
-        Assert.Equal([0, 50], world.Got.Select(got => (int)got.At.TotalMilliseconds));
+        Assert.Equal([0, 50], world.Received.Select(got => (int)got.At.TotalMilliseconds));
 
         world.Cluster.Contacts.Remember(SimulatedWorld.Gone);
         Assert.Equal([SimulatedWorld.Here, SimulatedWorld.Gone], world.Cluster.Contacts.InOrder(world.Cluster.View.Nodes.Values, "g").ToArray());
         Assert.Equal([SimulatedWorld.Gone, SimulatedWorld.Here], world.Cluster.Contacts.InOrder(world.Cluster.View.Nodes.Values, "other").ToArray());
     }
 
-    private static int Asked(SimulatedWorld world) => world.Got.Count(got => got.Request is HeartbeatGroup);
+    private static int HeartbeatCount(SimulatedWorld world) => world.Received.Count(got => got.Request is HeartbeatGroup);
 
     private static Task<GroupReply> Heartbeat(SimulatedWorld world, string group) => world.Cluster.AskAnyAsync<GroupReply>(new HeartbeatGroup(group, 1, "", ""), Timeout, default);
 

@@ -14,7 +14,7 @@ public sealed class FirstContactTests : IDisposable
     public void Dispose() => Assert.True(_system.Terminate().Wait(TimeSpan.FromMinutes(1)));
 
     [Fact]
-    public async Task Where_no_broker_has_ever_been_everybody_hears_why_in_seconds()
+    public async Task All_callers_fail_early_with_the_reason_before_first_contact()
     {
         Assert.All(
             await Callers.FailAsync(_system),
@@ -22,7 +22,7 @@ public sealed class FirstContactTests : IDisposable
     }
 
     [Fact]
-    public async Task An_enumeration_that_is_begun_again_hears_it_again()
+    public async Task Restarted_enumeration_fails_again()
     {
         await using var consumer = BrokerClient.Get(_system).CreateConsumer(new ConsumerOptions<string, string> { GroupId = "billing" });
         consumer.Subscribe("orders");

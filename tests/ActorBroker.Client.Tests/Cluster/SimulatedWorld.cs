@@ -10,7 +10,7 @@ namespace ActorBroker.Client.Tests.Cluster;
 /// <summary>An actor system with manual time and a calling-thread dispatcher, and one scripted node.</summary>
 internal sealed class SimulatedWorld : IDisposable
 {
-    public const string Here = FakeAnswers.Here;
+    public const string Here = FakeResponses.Here;
     public const string Gone = "gone:9095";
 
     private static readonly Config Simulated = ConfigurationFactory.ParseString($$"""
@@ -52,13 +52,13 @@ internal sealed class SimulatedWorld : IDisposable
     public ClusterAccess Cluster { get; }
 
     /// <summary>The requests that the node has received, and when.</summary>
-    public List<(TimeSpan At, ISessionRequest Request)> Got { get; } = [];
+    public List<(TimeSpan At, ISessionRequest Request)> Received { get; } = [];
 
     /// <summary>What the client has logged.</summary>
     public List<string> Warnings { get; } = [];
 
     /// <summary>The node's response to a request; null for none.</summary>
-    public Func<ISessionRequest, ISessionReply?> Answer { get; set; } = request => request is DescribeCluster describe ? FakeAnswers.Describe(describe.Topics ?? []) : null;
+    public Func<ISessionRequest, ISessionReply?> Response { get; set; } = request => request is DescribeCluster describe ? FakeResponses.Describe(describe.Topics ?? []) : null;
 
     private IActorRef Node { get; set; } = ActorRefs.Nobody;
 
@@ -103,8 +103,8 @@ internal sealed class SimulatedWorld : IDisposable
     {
         public FakeSessions(SimulatedWorld world) => Receive<ISessionRequest>(request =>
         {
-            world.Got.Add((world.Now, request));
-            if (world.Answer(request) is { } reply)
+            world.Received.Add((world.Now, request));
+            if (world.Response(request) is { } reply)
             {
                 Sender.Tell(reply);
             }

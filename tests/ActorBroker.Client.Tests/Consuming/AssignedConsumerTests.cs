@@ -14,20 +14,20 @@ public sealed class AssignedConsumerTests
         await store.AddAsync("t", 0, "a", "b");
         await using var consumer = store.Consumer();
         consumer.Assign(new TopicPartitionStart(At("t"), Start.Earliest));
-        await using var records = new Reading(consumer);
+        await using var records = new ConsumerEnumeration(consumer);
 
         var first = await records.NextAsync();
         Assert.Equal((At("t"), Offset.Zero, "ka", "a", 1000L), (first.TopicPartition, first.Offset, first.Key, first.Value, first.TimestampMs));
         Assert.Empty(first.Headers);
         Assert.Equal("b", (await records.NextAsync()).Value);
-        var next = records.AskAsync();
+        var next = records.MoveNextAsync();
         await store.AddAsync("t", 0, "c");
         Assert.True(await Outcome(next));
         Assert.Equal(("c", new Offset(2)), (records.Current.Value, records.Current.Offset));
     }
 
     [Fact]
-    public async Task Who_reads_nothing_is_told_so()
+    public async Task Enumeration_without_subscription_or_assignment_is_rejected()
     {
         await using var store = await RecordStore.StartAsync();
         await using var consumer = store.Consumer();
@@ -46,7 +46,7 @@ public sealed class AssignedConsumerTests
 
         await using var consumer = store.Consumer();
         consumer.Assign(Enumerable.Range(0, 4).Select(partition => At("t", partition)));
-        await using var records = new Reading(consumer);
+        await using var records = new ConsumerEnumeration(consumer);
         var seen = new List<ConsumeResult<string, string>>();
         while (seen.Count < 40)
         {
@@ -60,7 +60,7 @@ public sealed class AssignedConsumerTests
     }
 
     [Fact]
-    public async Task Reading_to_an_end_is_over_there_and_again_after_a_seek()
+    public async Task Enumeration_stops_at_the_end_offsets_and_again_after_a_seek()
     {
         await using var store = await RecordStore.StartAsync();
         await store.CreateTopicAsync("t", 3);
@@ -132,9 +132,9 @@ public sealed class AssignedConsumerTests
             new TopicPartitionStart(At("t", 0), Start.AtTimestamp(DateTimeOffset.FromUnixTimeMilliseconds(1500))),
             new TopicPartitionStart(At("t", 1), Start.Latest),
             new TopicPartitionStart(At("t", 2), Start.AtTimestamp(DateTimeOffset.FromUnixTimeMilliseconds(9000))));
-        await using var records = new Reading(consumer);
+        await using var records = new ConsumerEnumeration(consumer);
         Assert.Equal("new", (await records.NextAsync()).Value);
-        var next = records.AskAsync();
+        var next = records.MoveNextAsync();
         await Eventually.TrueAsync(() => consumer.Position(At("t", 1)) is not null && consumer.Position(At("t", 2)) is not null);
 
         await store.AddAsync("t", 1, "latest");
@@ -145,7 +145,7 @@ public sealed class AssignedConsumerTests
     }
 
     [Fact]
-    public async Task A_seek_goes_back_and_forth_and_nothing_of_the_old_place_follows()
+    public async Task Seek_moves_in_both_directions_and_drops_records_of_the_old_position()
     {
         await using var store = await RecordStore.StartAsync();
         await store.CreateTopicAsync("t");
@@ -156,7 +156,7 @@ public sealed class AssignedConsumerTests
 
         await using var consumer = store.Consumer();
         consumer.Assign(At("t"));
-        await using var records = new Reading(consumer);
+        await using var records = new ConsumerEnumeration(consumer);
         Assert.Equal(["0", "1", "2"], await records.NextAsync(3));
         await Outcome(consumer.SeekAsync(At("t"), new Offset(7)));
         Assert.Equal(["7", "8"], await records.NextAsync(2));
@@ -174,10 +174,10 @@ public sealed class AssignedConsumerTests
         await store.AddAsync("t", 0, "a", "b", "c");
         await using var consumer = store.Consumer();
         consumer.Assign(At("t", 0), At("t", 1));
-        await using var records = new Reading(consumer);
+        await using var records = new ConsumerEnumeration(consumer);
         Assert.Equal("a", (await records.NextAsync()).Value);
         consumer.Pause(At("t", 0));
-        var next = records.AskAsync();
+        var next = records.MoveNextAsync();
         await store.AddAsync("t", 1, "other");
         Assert.True(await Outcome(next));
         Assert.Equal("other", records.Current.Value);
@@ -194,7 +194,7 @@ public sealed class AssignedConsumerTests
         await using var consumer = store.Consumer();
         Assert.Null(consumer.Position(At("t")));
         consumer.Assign(At("t"));
-        await using var records = new Reading(consumer);
+        await using var records = new ConsumerEnumeration(consumer);
         await records.NextAsync();
         Assert.Equal((Offset.Zero, 3L), (consumer.Position(At("t")), consumer.Lag(At("t"))));
         await records.NextAsync();
@@ -203,7 +203,7 @@ public sealed class AssignedConsumerTests
     }
 
     [Fact]
-    public async Task A_record_in_hand_when_an_enumeration_ends_comes_again_in_the_next_one()
+    public async Task Current_record_is_redelivered_by_the_next_enumeration()
     {
         await using var store = await RecordStore.StartAsync();
         await store.CreateTopicAsync("t");
@@ -220,12 +220,12 @@ public sealed class AssignedConsumerTests
         await using var store = await RecordStore.StartAsync();
         await using var consumer = store.Consumer();
         consumer.Assign(At("t"));
-        await using (new Reading(consumer))
+        await using (new ConsumerEnumeration(consumer))
         {
             Assert.Contains("one enumeration at a time", Assert.Throws<InvalidOperationException>(() => consumer.GetAsyncEnumerator()).Message, StringComparison.Ordinal);
         }
 
-        await using var after = new Reading(consumer);
+        await using var after = new ConsumerEnumeration(consumer);
     }
 
     [Fact]
@@ -236,9 +236,9 @@ public sealed class AssignedConsumerTests
         await using var consumer = store.Consumer();
         consumer.Assign(At("t"));
         using var stop = new CancellationTokenSource();
-        await using (var records = new Reading(consumer, stop.Token))
+        await using (var records = new ConsumerEnumeration(consumer, stop.Token))
         {
-            var next = records.AskAsync();
+            var next = records.MoveNextAsync();
             stop.Cancel();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Outcome(next));
         }
@@ -256,11 +256,11 @@ public sealed class AssignedConsumerTests
         await using var consumer = store.Consumer();
         consumer.Assign(At("t"));
         using var stop = new CancellationTokenSource();
-        await using (var records = new Reading(consumer, stop.Token))
+        await using (var records = new ConsumerEnumeration(consumer, stop.Token))
         {
             Assert.Equal("a", (await records.NextAsync()).Value);
             stop.Cancel();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(records.AskAsync);
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(records.MoveNextAsync);
         }
 
         Assert.Equal(["b"], await ReadAsync(consumer, 1));
@@ -273,8 +273,8 @@ public sealed class AssignedConsumerTests
         await store.CreateTopicAsync("t");
         var consumer = store.Consumer();
         consumer.Assign(At("t"));
-        var records = new Reading(consumer);
-        var next = records.AskAsync();
+        var records = new ConsumerEnumeration(consumer);
+        var next = records.MoveNextAsync();
         await Outcome(consumer.DisposeAsync().AsTask());
         Assert.False(await Outcome(next));
         await Assert.ThrowsAsync<ClientClosedException>(() => Outcome(consumer.SeekAsync(At("t"), Offset.Zero)));
@@ -287,14 +287,14 @@ public sealed class AssignedConsumerTests
         var store = await RecordStore.StartAsync();
         await using var consumer = store.Consumer();
         consumer.Assign(At("t"));
-        await using var records = new Reading(consumer);
-        var next = records.AskAsync();
+        await using var records = new ConsumerEnumeration(consumer);
+        var next = records.MoveNextAsync();
         await Outcome(store.DisposeAsync().AsTask());
         await Assert.ThrowsAsync<ClientClosedException>(() => Outcome(next));
     }
 
     [Fact]
-    public async Task Offsets_of_partitions_are_told()
+    public async Task Beginning_end_and_timestamp_offsets_are_returned()
     {
         await using var store = await RecordStore.StartAsync();
         await store.CreateTopicAsync("t");
@@ -309,7 +309,7 @@ public sealed class AssignedConsumerTests
     }
 
     [Fact]
-    public async Task What_a_deserializer_does_not_take_fails_at_its_record_and_can_be_sought_over()
+    public async Task Deserialization_error_fails_at_its_record_and_can_be_skipped_by_a_seek()
     {
         await using var store = await RecordStore.StartAsync();
         await store.CreateTopicAsync("t");

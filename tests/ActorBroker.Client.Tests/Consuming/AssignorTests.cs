@@ -14,7 +14,7 @@ public sealed class AssignorTests
         Assert.Equal("C0: t0-0; C1: t0-1; C2:", Assign("range", ["C2: t0", "C0: t0", "C1: t0"], ("t0", 2)));
 
     [Fact]
-    public void Range_shares_a_topic_among_those_who_read_it() =>
+    public void Range_divides_a_topic_among_its_subscribers() =>
         Assert.Equal("C0: t0-0 t0-1; C1: t0-2 t1-0 t1-1 t1-2", Assign("range", ["C0: t0", "C1: t0 t1"], ("t0", 3), ("t1", 3)));
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class AssignorTests
     [Theory]
     [InlineData("range")]
     [InlineData("roundrobin")]
-    public void Topics_that_do_not_exist_or_that_nobody_reads_are_left_out(string name) =>
+    public void Missing_and_unsubscribed_topics_are_left_out(string name) =>
         Assert.Equal("C0:; C1: t0-0", Assign(name, ["C0: missing", "C1: t0 missing"], ("t0", 1), ("other", 5)));
 
     [Fact]

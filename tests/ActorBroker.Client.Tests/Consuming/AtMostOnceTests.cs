@@ -15,7 +15,7 @@ public sealed class AtMostOnceTests
         await store.AddAsync("t", 0, "a", "b", "c");
         await using var consumer = store.Consumer(Options);
         consumer.Assign(At("t"));
-        await using var records = new Reading(consumer);
+        await using var records = new ConsumerEnumeration(consumer);
         Assert.Equal("a", (await records.NextAsync()).Value);
         Assert.Equal(new Offset(3), (await Outcome(store.Client.Admin.GroupOffsetsAsync("g")))[At("t")].Offset);
         Assert.Equal(new Offset(1), consumer.Position(At("t")));
@@ -24,7 +24,7 @@ public sealed class AtMostOnceTests
     }
 
     [Fact]
-    public async Task A_consumer_that_ends_in_good_order_leaves_the_rest_of_its_batch_to_the_next_one()
+    public async Task Clean_close_leaves_the_rest_of_the_batch_to_the_next_consumer()
     {
         await using var store = await RecordStore.StartAsync();
         await store.CreateTopicAsync("t");
@@ -41,7 +41,7 @@ public sealed class AtMostOnceTests
     }
 
     [Fact]
-    public async Task Reading_goes_on_over_many_batches_and_a_record_in_hand_never_comes_again()
+    public async Task Current_record_is_never_redelivered_across_enumerations()
     {
         await using var store = await GroupConsumerTests.FilledAsync(partitions: 2, each: 10);
         await using var consumer = store.Consumer(Options);

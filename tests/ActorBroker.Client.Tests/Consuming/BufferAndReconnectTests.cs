@@ -10,14 +10,14 @@ namespace ActorBroker.Client.Tests.Consuming;
 public sealed class BufferAndReconnectTests
 {
     [Fact]
-    public async Task After_each_loss_of_its_session_a_consumer_goes_on_without_gap_or_repetition()
+    public async Task Consumer_resumes_without_gaps_or_duplicates_after_each_lost_session()
     {
         const int Records = 300;
         await using var store = await RecordStore.StartAsync();
         await store.CreateTopicAsync("t", 2);
         await using var consumer = store.Consumer();
         consumer.Assign(At("t", 0), At("t", 1));
-        await using var records = new Reading(consumer);
+        await using var records = new ConsumerEnumeration(consumer);
         var next = new long[2];
         var producing = ProduceAsync();
         for (var i = 0; i < Records; i++)
@@ -55,9 +55,9 @@ public sealed class BufferAndReconnectTests
 
         await using var consumer = store.Consumer(new() { BufferBytes = ConsumerSettings.BufferBytesMin });
         consumer.Assign(At("t"));
-        await using var records = new Reading(consumer);
+        await using var records = new ConsumerEnumeration(consumer);
         Assert.Equal("0", (await records.NextAsync()).Value);
-        var partition = consumer.Board.Assigned[At("t")];
+        var partition = consumer.Shared.Assigned[At("t")];
         await Eventually.TrueAsync(() => partition.Credit.Held >= ConsumerSettings.BufferBytesMin);
         Assert.InRange(partition.Credit.Held, ConsumerSettings.BufferBytesMin, ConsumerSettings.BufferBytesMin + (2 * BatchBytes));
 
@@ -81,14 +81,14 @@ public sealed class BufferAndReconnectTests
     }
 
     [Fact]
-    public async Task A_topic_that_is_deleted_is_an_error_for_who_was_assigned_it()
+    public async Task Deleted_topic_fails_a_manually_assigned_consumer()
     {
         await using var store = await GroupConsumerTests.FilledAsync(partitions: 1, each: 1);
         await using var consumer = store.Consumer();
         consumer.Assign(At("t"));
-        await using var records = new Reading(consumer);
+        await using var records = new ConsumerEnumeration(consumer);
         await records.NextAsync();
-        var next = records.AskAsync();
+        var next = records.MoveNextAsync();
         await Outcome(store.Client.Admin.DeleteTopicAsync("t"));
         await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => Outcome(next));
     }

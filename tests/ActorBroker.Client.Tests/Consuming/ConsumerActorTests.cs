@@ -10,19 +10,19 @@ namespace ActorBroker.Client.Tests.Consuming;
 public sealed class ConsumerActorTests
 {
     private const string Poison = "poison";
-    private readonly ConcurrentQueue<(string Value, long Id, IActorRef From)> _got = new();
+    private readonly ConcurrentQueue<(string Value, long Id, IActorRef From)> _received = new();
 
     [Fact]
-    public async Task No_more_than_the_limit_is_under_way_and_an_acknowledgement_makes_room()
+    public async Task Unacknowledged_records_are_limited_and_an_acknowledgement_makes_room()
     {
         await using var store = await GroupConsumerTests.FilledAsync(partitions: 1, each: 5);
         var target = Target(store);
         Begin(store, target.Path, maxUnacked: 2);
-        await GotAsync("0-0", "0-1");
+        await ReceivedAsync("0-0", "0-1");
         Acknowledge(target, 0);
-        await GotAsync("0-0", "0-1", "0-2");
+        await ReceivedAsync("0-0", "0-1", "0-2");
         Acknowledge(target, 2, 1);
-        await GotAsync("0-0", "0-1", "0-2", "0-3", "0-4");
+        await ReceivedAsync("0-0", "0-1", "0-2", "0-3", "0-4");
     }
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class ConsumerActorTests
         await using var store = await GroupConsumerTests.FilledAsync(partitions: 1, each: 4);
         var target = Target(store);
         var actor = Begin(store, target.Path);
-        await GotAsync("0-0", "0-1", "0-2", "0-3");
+        await ReceivedAsync("0-0", "0-1", "0-2", "0-3");
         Acknowledge(target, 0, 2);
         await CommittedAsync(store, 1);
         Acknowledge(target, 1);
@@ -39,7 +39,7 @@ public sealed class ConsumerActorTests
         await Outcome(actor.GracefulStop(TimeSpan.FromSeconds(30)));
 
         Begin(store, target.Path);
-        await GotAsync("0-0", "0-1", "0-2", "0-3", "0-3");
+        await ReceivedAsync("0-0", "0-1", "0-2", "0-3", "0-3");
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class ConsumerActorTests
         await using var store = await GroupConsumerTests.FilledAsync(partitions: 1, each: 2);
         var target = Target(store);
         var actor = Begin(store, target.Path, commitInterval: TimeSpan.FromHours(1));
-        await GotAsync("0-0", "0-1");
+        await ReceivedAsync("0-0", "0-1");
         actor.Tell(new Ack(1));
         actor.Tell(PoisonPill.Instance);
         await CommittedAsync(store, 1);
@@ -61,11 +61,11 @@ public sealed class ConsumerActorTests
         await using var store = await GroupConsumerTests.FilledAsync(partitions: 1, each: 3);
         var target = Target(store);
         Begin(store, target.Path);
-        await GotAsync("0-0", "0-1", "0-2");
+        await ReceivedAsync("0-0", "0-1", "0-2");
         Acknowledge(target, 1);
-        target.Tell(new Restart(_got.First().From));
-        await GotAsync("0-0", "0-1", "0-2", "0-0", "0-2");
-        Assert.Equal([1L, 2, 3, 1, 3], _got.Select(delivery => delivery.Id));
+        target.Tell(new Restart(_received.First().From));
+        await ReceivedAsync("0-0", "0-1", "0-2", "0-0", "0-2");
+        Assert.Equal([1L, 2, 3, 1, 3], _received.Select(delivery => delivery.Id));
     }
 
     [Fact]
@@ -74,14 +74,14 @@ public sealed class ConsumerActorTests
         await using var store = await GroupConsumerTests.FilledAsync(partitions: 1, each: 3);
         var target = Target(store, "target");
         Begin(store, target.Path);
-        await GotAsync("0-0", "0-1", "0-2");
+        await ReceivedAsync("0-0", "0-1", "0-2");
         Acknowledge(target, 0);
         await CommittedAsync(store, 1);
         await Outcome(target.GracefulStop(TimeSpan.FromSeconds(30)));
         await Eventually.TrueAsync(() => TakesName(store, "target"));
-        await GotAsync("0-0", "0-1", "0-2", "0-1", "0-2");
+        await ReceivedAsync("0-0", "0-1", "0-2", "0-1", "0-2");
         await store.AddAsync("t", 0, "more");
-        await GotAsync("0-0", "0-1", "0-2", "0-1", "0-2", "more");
+        await ReceivedAsync("0-0", "0-1", "0-2", "0-1", "0-2", "more");
     }
 
     [Fact]
@@ -90,8 +90,8 @@ public sealed class ConsumerActorTests
         await using var store = await GroupConsumerTests.FilledAsync(partitions: 1, each: 2);
         var target = Target(store);
         Begin(store, target.Path, redeliverAfter: TimeSpan.FromMilliseconds(100));
-        await Eventually.TrueAsync(() => _got.Count >= 4);
-        Assert.Equal(["0-0", "0-1", "0-0", "0-1"], _got.Take(4).Select(delivery => delivery.Value));
+        await Eventually.TrueAsync(() => _received.Count >= 4);
+        Assert.Equal(["0-0", "0-1", "0-0", "0-1"], _received.Take(4).Select(delivery => delivery.Value));
         Acknowledge(target, 0, 1);
         await CommittedAsync(store, 2);
     }
@@ -102,16 +102,16 @@ public sealed class ConsumerActorTests
         await using var store = await GroupConsumerTests.FilledAsync(partitions: 2, each: 2);
         var target = Target(store);
         var first = Begin(store, target.Path);
-        await Eventually.TrueAsync(() => _got.Count == 4);
+        await Eventually.TrueAsync(() => _received.Count == 4);
         var second = Begin(store, target.Path);
         await Eventually.TrueAsync(async () => (await store.Client.Admin.DescribeGroupAsync("g")).State == "Reconciling");
         Acknowledge(target, 0, 1, 2, 3);
         await Eventually.TrueAsync(async () => (await store.Client.Admin.DescribeGroupAsync("g")) is { State: "Stable", Members.Length: 2 });
         await store.AddAsync("t", 0, "0-2");
         await store.AddAsync("t", 1, "1-2");
-        await Eventually.TrueAsync(() => _got.Count >= 6);
-        Assert.Equal(["0-0", "0-1", "0-2", "1-0", "1-1", "1-2"], _got.Select(delivery => delivery.Value).Order());
-        Assert.Equal([first, second], _got.Skip(4).Select(delivery => delivery.From).OrderBy(from => from.Equals(second)));
+        await Eventually.TrueAsync(() => _received.Count >= 6);
+        Assert.Equal(["0-0", "0-1", "0-2", "1-0", "1-1", "1-2"], _received.Select(delivery => delivery.Value).Order());
+        Assert.Equal([first, second], _received.Skip(4).Select(delivery => delivery.From).OrderBy(from => from.Equals(second)));
     }
 
     [Fact]
@@ -129,19 +129,19 @@ public sealed class ConsumerActorTests
     }
 
     [Fact]
-    public async Task A_late_answer_to_a_delivery_before_a_restart_acknowledges_no_other_record()
+    public async Task Late_acknowledgement_from_before_a_restart_matches_no_other_record()
     {
         await using var store = await RecordStore.StartAsync();
         await store.CreateTopicAsync("t");
         await store.AddAsync("t", 0, "a", "b", Poison);
         var target = Target(store);
         BeginPoisoned(store, target.Path);
-        await Eventually.TrueAsync(() => _got.Count >= 2);
+        await Eventually.TrueAsync(() => _received.Count >= 2);
         Acknowledge(target, 0);
 
-        await Eventually.TrueAsync(() => _got.Count >= 4);
+        await Eventually.TrueAsync(() => _received.Count >= 4);
 
-        var ids = _got.Select(delivery => delivery.Id).ToArray();
+        var ids = _received.Select(delivery => delivery.Id).ToArray();
         Assert.Equal(ids.Distinct().Order(), ids);
     }
 
@@ -151,7 +151,7 @@ public sealed class ConsumerActorTests
         await using var store = await RecordStore.StartAsync();
         await store.CreateTopicAsync("t");
         await store.AddAsync("t", 0, Poison);
-        var values = new Picky(store.System);
+        var values = new RejectingDeserializer(store.System);
 
         BeginPoisoned(store, Target(store).Path, values);
         await Eventually.TrueAsync(() => values.RefusedAt.Count >= 4);
@@ -161,7 +161,7 @@ public sealed class ConsumerActorTests
     }
 
     [Fact]
-    public async Task Options_that_make_no_sense_are_refused()
+    public async Task Invalid_options_are_rejected()
     {
         await using var store = await RecordStore.StartAsync();
         var good = new ConsumerActorOptions<string, string> { Target = store.System.DeadLetters.Path, Topics = ["t"], Consumer = new() { GroupId = "g" } };
@@ -189,12 +189,12 @@ public sealed class ConsumerActorTests
         }));
 
     /// <summary>Starts the actor under the guardian, which restarts it on every failure.</summary>
-    private static void BeginPoisoned(RecordStore store, ActorPath target, Picky? values = null) =>
+    private static void BeginPoisoned(RecordStore store, ActorPath target, RejectingDeserializer? values = null) =>
         store.System.ActorOf(ConsumerActor.Props(store.Client, new ConsumerActorOptions<string, string>
         {
             Target = target,
             Topics = ["t"],
-            Consumer = new ConsumerOptions<string, string> { GroupId = "g", ValueDeserializer = values ?? new Picky(store.System) },
+            Consumer = new ConsumerOptions<string, string> { GroupId = "g", ValueDeserializer = values ?? new RejectingDeserializer(store.System) },
         }));
 
     private static Task CommittedAsync(RecordStore store, long offset) => Eventually.TrueAsync(async () =>
@@ -202,8 +202,8 @@ public sealed class ConsumerActorTests
 
     private IActorRef Target(RecordStore store, string? name = null)
     {
-        var got = _got;
-        return store.System.ActorOf(Props.Create(() => new Recorder(got)), name);
+        var received = _received;
+        return store.System.ActorOf(Props.Create(() => new Recorder(received)), name);
     }
 
     /// <summary>Tries to create the target. A stopped actor's name becomes free with a delay.</summary>
@@ -220,25 +220,25 @@ public sealed class ConsumerActorTests
         }
     }
 
-    private async Task GotAsync(params string[] values)
+    private async Task ReceivedAsync(params string[] values)
     {
-        await Eventually.TrueAsync(() => _got.Count >= values.Length);
-        Assert.Equal(values, _got.Select(delivery => delivery.Value));
+        await Eventually.TrueAsync(() => _received.Count >= values.Length);
+        Assert.Equal(values, _received.Select(delivery => delivery.Value));
     }
 
     /// <summary>Acknowledges deliveries by their index in the received sequence.</summary>
     private void Acknowledge(IActorRef target, params int[] places)
     {
-        var got = _got.ToArray();
+        var received = _received.ToArray();
         foreach (var place in places)
         {
-            got[place].From.Tell(new Ack(got[place].Id), target);
+            received[place].From.Tell(new Ack(received[place].Id), target);
         }
     }
 
     private sealed record Restart(IActorRef ConsumerActor);
 
-    private sealed class Picky(ActorSystem system) : IDeserializer<string>
+    private sealed class RejectingDeserializer(ActorSystem system) : IDeserializer<string>
     {
         public ConcurrentQueue<TimeSpan> RefusedAt { get; } = new();
 
@@ -257,9 +257,9 @@ public sealed class ConsumerActorTests
 
     private sealed class Recorder : ReceiveActor
     {
-        public Recorder(ConcurrentQueue<(string Value, long Id, IActorRef From)> got)
+        public Recorder(ConcurrentQueue<(string Value, long Id, IActorRef From)> received)
         {
-            Receive<Delivered<string, string>>(delivered => got.Enqueue((delivered.Record.Value, delivered.DeliveryId, Sender)));
+            Receive<Delivered<string, string>>(delivered => received.Enqueue((delivered.Record.Value, delivered.DeliveryId, Sender)));
             Receive<Restart>(_ => throw new InvalidOperationException("as the test wants it"));
         }
 

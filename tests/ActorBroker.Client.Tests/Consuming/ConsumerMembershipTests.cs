@@ -11,84 +11,84 @@ public sealed class ConsumerMembershipTests
     private readonly ConsumerMembership _member = new(GroupMembershipTests.Settings(), ["t"], "m");
 
     [Fact]
-    public void A_member_says_all_each_time_and_reads_what_it_is_given()
+    public void Each_heartbeat_carries_the_full_state_and_the_assignment_is_applied()
     {
         var join = _member.Heartbeat();
         Assert.Equal(("g", "m", 0, 60_000, "t", 0), (join.GroupId, join.MemberId, join.Epoch, join.RebalanceTimeoutMs, Assert.Single(join.Topics), join.Owned.Length));
-        Assert.Equal("t-0 t-1", Names(Assert.IsType<GroupEffect.Assign>(Answer(3, 0, 1)).Partitions));
+        Assert.Equal("t-0 t-1", Names(Assert.IsType<GroupEffect.ReplicaAssignment>(Assign(3, 0, 1)).Partitions));
         var next = _member.Heartbeat();
         Assert.Equal((3, "0 1"), (next.Epoch, string.Join(' ', next.Owned.Select(owned => owned.Partition).Order())));
-        Assert.IsType<GroupEffect.Nothing>(Answer(3, 0, 1));
-        Assert.IsType<GroupEffect.Nothing>(_member.OnAnswered(Answered(4), null));
+        Assert.IsType<GroupEffect.Nothing>(Assign(3, 0, 1));
+        Assert.IsType<GroupEffect.Nothing>(_member.OnResponse(Response(4), null));
         Assert.Equal(4, _member.Epoch);
     }
 
     [Fact]
-    public void Only_what_others_are_to_have_is_given_up_and_the_group_hears_when_it_is()
+    public void Only_reassigned_partitions_are_revoked_and_the_next_heartbeat_confirms_it()
     {
-        Answer(3, 0, 1, 2);
-        Assert.Equal("t-1", Names(Assert.IsType<GroupEffect.Revoke>(Answer(3, 0, 2)).Only!.Value));
+        Assign(3, 0, 1, 2);
+        Assert.Equal("t-1", Names(Assert.IsType<GroupEffect.Revoke>(Assign(3, 0, 2)).Only!.Value));
         Assert.Equal(3, _member.Heartbeat().Owned.Length);
-        Assert.IsType<GroupEffect.Nothing>(Answer(3, 0, 2));
+        Assert.IsType<GroupEffect.Nothing>(Assign(3, 0, 2));
         _member.OnRevoked();
         Assert.Equal("0 2", string.Join(' ', _member.Heartbeat().Owned.Select(owned => owned.Partition).Order()));
-        Assert.Equal("t-7", Names(Assert.IsType<GroupEffect.Assign>(Answer(4, 0, 2, 7)).Partitions));
+        Assert.Equal("t-7", Names(Assert.IsType<GroupEffect.ReplicaAssignment>(Assign(4, 0, 2, 7)).Partitions));
     }
 
     [Fact]
-    public void A_topic_that_was_created_anew_is_another_one()
+    public void Recreated_topic_is_revoked_and_assigned_again()
     {
-        Answer(3, 0);
-        var again = ImmutableHashSet.Create(new GivenPartition(Guid.NewGuid(), new TopicPartition("t", 0)));
-        Assert.IsType<GroupEffect.Revoke>(_member.OnAnswered(Answered(4), again));
+        Assign(3, 0);
+        var again = ImmutableHashSet.Create(new TopicIdPartition(Guid.NewGuid(), new TopicPartition("t", 0)));
+        Assert.IsType<GroupEffect.Revoke>(_member.OnResponse(Response(4), again));
         _member.OnRevoked();
-        Assert.Equal("t-0", Names(Assert.IsType<GroupEffect.Assign>(_member.OnAnswered(Answered(4), again)).Partitions));
+        Assert.Equal("t-0", Names(Assert.IsType<GroupEffect.ReplicaAssignment>(_member.OnResponse(Response(4), again)).Partitions));
     }
 
     [Theory]
     [InlineData(SessionError.UnknownMember)]
     [InlineData(SessionError.IllegalGeneration)]
     [InlineData(SessionError.UnsupportedVersion)]    // an older node coordinates the group now
-    public void A_member_that_the_group_has_given_up_loses_its_partitions_and_joins_again(SessionError error)
+    public void Fenced_member_loses_its_partitions_and_rejoins(SessionError error)
     {
-        Answer(3, 0);
-        Answer(4);    // a revocation is in progress when the error arrives
-        Assert.Equal(new GroupEffect.Revoke(AreLost: true), _member.OnAnswered(Answered(0, error), null));
-        Assert.IsType<GroupEffect.Nothing>(Answer(5, 0));
+        Assign(3, 0);
+        Assign(4);    // a revocation is in progress when the error arrives
+        Assert.Equal(new GroupEffect.Revoke(AreLost: true), _member.OnResponse(Response(0, error), null));
+        Assert.IsType<GroupEffect.Nothing>(Assign(5, 0));
         Assert.IsType<GroupEffect.Nothing>(_member.OnSessionLost());
         _member.OnRevoked();
         Assert.Equal((0, 0), (_member.Heartbeat().Epoch, _member.Heartbeat().Owned.Length));
-        Assert.IsType<GroupEffect.Assign>(Answer(6, 0));
+        Assert.IsType<GroupEffect.ReplicaAssignment>(Assign(6, 0));
     }
 
     [Theory]
     [InlineData(SessionError.UnsupportedVersion)]
     [InlineData(SessionError.GroupNotFound)]
-    public void Where_the_new_protocol_is_not_served_the_classic_one_is_spoken(SessionError error)
+    public void Member_falls_back_to_the_classic_protocol_if_the_new_one_is_unsupported(SessionError error)
     {
-        Assert.IsType<GroupEffect.BecomeClassic>(_member.OnAnswered(Answered(0, error), null));
+        Assert.IsType<GroupEffect.BecomeClassic>(_member.OnResponse(Response(0, error), null));
         Assert.Equal(ConsumerMemberState.Out, _member.State);
     }
 
     [Fact]
-    public void What_will_not_pass_ends_the_membership_and_what_may_does_not()
+    public void Fatal_error_ends_the_membership_and_a_retriable_error_does_not()
     {
-        Assert.IsType<GroupEffect.Nothing>(_member.OnAnswered(Answered(0, SessionError.CoordinatorLoading), null));
-        Assert.Equal(SessionError.GroupFull, Assert.IsType<GroupEffect.Fail>(_member.OnAnswered(Answered(0, SessionError.GroupFull), null)).Error.Error);
-        Assert.IsType<GroupEffect.Nothing>(Answer(3, 0));
+        Assert.IsType<GroupEffect.Nothing>(_member.OnResponse(Response(0, SessionError.CoordinatorLoading), null));
+        Assert.Equal(SessionError.GroupFull, Assert.IsType<GroupEffect.Fail>(_member.OnResponse(Response(0, SessionError.GroupFull), null)).Error.Error);
+        Assert.IsType<GroupEffect.Nothing>(Assign(3, 0));
     }
 
     [Fact]
-    public void A_dynamic_member_leaves_and_a_static_one_for_a_while()
+    public void Dynamic_member_leaves_permanently_and_a_static_member_temporarily()
     {
         Assert.Equal(-1, _member.Leave().Epoch);
         Assert.Equal(-2, new ConsumerMembership(GroupMembershipTests.Settings() with { InstanceId = "i" }, ["t"], "m").Leave().Epoch);
     }
 
-    private GroupEffect Answer(int epoch, params int[] partitions) =>
-        _member.OnAnswered(Answered(epoch), [.. partitions.Select(partition => new GivenPartition(Topic, new TopicPartition("t", partition)))]);
+    private GroupEffect Assign(int epoch, params int[] partitions) =>
+        _member.OnResponse(Response(epoch), [.. partitions.Select(partition => new TopicIdPartition(Topic, new TopicPartition("t", partition)))]);
 
-    private static ConsumerHeartbeatAnswered Answered(int epoch, SessionError error = SessionError.None) => new(error, "", epoch, TimeSpan.FromSeconds(1), null);
+    private static ConsumerHeartbeatReply Response(int epoch, SessionError error = SessionError.None) => new(error, "", epoch, TimeSpan.FromSeconds(1), null);
 
     private static string Names(ImmutableArray<TopicPartition> partitions) => string.Join(' ', partitions.Order(Comparer<TopicPartition>.Create((one, other) => one.Partition - other.Partition)));
 }

@@ -11,13 +11,13 @@ public sealed class GroupConsumerTests
     private static readonly ConsumerOptions<string, string> InGroup = new() { GroupId = "g", CommitMode = CommitMode.Manual };
 
     [Fact]
-    public async Task A_subscribed_consumer_reads_all_partitions_and_goes_on_where_it_has_committed()
+    public async Task Subscribed_consumer_reads_all_partitions_and_resumes_at_its_committed_offsets()
     {
         await using var store = await FilledAsync(partitions: 2, each: 4);
         await using (var first = store.Consumer(InGroup))
         {
             first.Subscribe("t");
-            await using var records = new Reading(first);
+            await using var records = new ConsumerEnumeration(first);
             Assert.Equal(["0-0", "0-1", "0-2", "0-3", "1-0", "1-1", "1-2", "1-3"], (await records.NextAsync(8)).Order());
             await Outcome(first.CommitAsync());
         }
@@ -29,13 +29,13 @@ public sealed class GroupConsumerTests
     }
 
     [Fact]
-    public async Task What_was_not_committed_comes_again()
+    public async Task Uncommitted_records_are_redelivered()
     {
         await using var store = await FilledAsync(partitions: 1, each: 4);
         await using (var first = store.Consumer(InGroup))
         {
             first.Subscribe("t");
-            await using var records = new Reading(first);
+            await using var records = new ConsumerEnumeration(first);
             await records.NextAsync(2);
             await Outcome(first.CommitAsync());
             await records.NextAsync(1);
@@ -57,24 +57,24 @@ public sealed class GroupConsumerTests
     }
 
     [Fact]
-    public async Task Positions_are_committed_periodically_without_the_record_in_hand()
+    public async Task Periodic_commit_excludes_the_current_record()
     {
         await using var store = await FilledAsync(partitions: 1, each: 4);
         await using var consumer = store.Consumer(InGroup with { CommitMode = CommitMode.Periodic(TimeSpan.FromMilliseconds(5)) });
         consumer.Subscribe("t");
-        await using var records = new Reading(consumer);
+        await using var records = new ConsumerEnumeration(consumer);
         await records.NextAsync(3);
         await Eventually.TrueAsync(async () => (await store.Client.Admin.GroupOffsetsAsync("g")).TryGetValue(At("t"), out var committed) && committed.Offset == new Offset(2));
     }
 
     [Fact]
-    public async Task Disposal_commits_where_the_consumer_commits_itself_and_leaves_the_group()
+    public async Task Disposal_auto_commits_and_leaves_the_group()
     {
         await using var store = await FilledAsync(partitions: 1, each: 4);
         await using (var consumer = store.Consumer(InGroup with { CommitMode = CommitMode.Periodic(TimeSpan.FromHours(1)) }))
         {
             consumer.Subscribe("t");
-            await using var records = new Reading(consumer);
+            await using var records = new ConsumerEnumeration(consumer);
             await records.NextAsync(3);
         }
 
@@ -91,14 +91,14 @@ public sealed class GroupConsumerTests
         var options = InGroup with { CommitMode = CommitMode.Periodic(TimeSpan.FromHours(1)), Assignor = assignor };
         await using var first = store.Consumer(options);
         first.Subscribe("t");
-        await using var firstRecords = new Reading(first);
+        await using var firstRecords = new ConsumerEnumeration(first);
         Assert.Equal(["0-0", "1-0", "2-0", "3-0"], (await firstRecords.NextAsync(4)).Order());
-        var firstNext = firstRecords.AskAsync();
+        var firstNext = firstRecords.MoveNextAsync();
 
         var second = store.Consumer(options);
         second.Subscribe("t");
-        var secondRecords = new Reading(second);
-        var secondNext = secondRecords.AskAsync();
+        var secondRecords = new ConsumerEnumeration(second);
+        var secondNext = secondRecords.MoveNextAsync();
         await Eventually.TrueAsync(() => first.Assignment.Count == 2 && second.Assignment.Count == 2);
         Assert.Equal(4, first.Assignment.Union(second.Assignment).Count());
         var (ofFirst, ofSecond) = (first.Assignment.First(), second.Assignment.First());
@@ -116,32 +116,32 @@ public sealed class GroupConsumerTests
     [Theory]
     [InlineData(GroupProtocol.Consumer, "Reconciling", "+2", "-1 False")]
     [InlineData(GroupProtocol.Classic, "PreparingRebalance", "+2", "-2 False", "+1")]
-    public async Task A_rebalance_waits_for_the_record_in_hand_and_commits_it(GroupProtocol protocol, string state, params string[] heard)
+    public async Task Rebalance_waits_for_the_current_record_and_commits_it(GroupProtocol protocol, string state, params string[] expected)
     {
         await using var store = await FilledAsync(partitions: 2, each: 2);
         var options = InGroup with { CommitMode = CommitMode.Periodic(TimeSpan.FromHours(1)), GroupProtocol = protocol };
-        var told = new ConcurrentQueue<string>();
+        var callbacks = new ConcurrentQueue<string>();
         await using var first = store.Consumer(options with
         {
             OnAssigned = partitions => Note($"+{partitions.Length}"),
             OnRevoked = revoked => Note($"-{revoked.Partitions.Length} {revoked.AreLost}"),
         });
         first.Subscribe("t");
-        await using var firstRecords = new Reading(first);
+        await using var firstRecords = new ConsumerEnumeration(first);
         var seen = new ConcurrentQueue<string>();
         seen.Enqueue((await firstRecords.NextAsync()).Value);
         await using var second = store.Consumer(options);
         second.Subscribe("t");
-        await using var secondRecords = new Reading(second);
+        await using var secondRecords = new ConsumerEnumeration(second);
         var secondReads = ReadOnAsync(secondRecords);
         await Eventually.TrueAsync(async () => (await store.Client.Admin.DescribeGroupAsync("g")).State == state);
         Assert.Empty(second.Assignment);
-        Assert.Equal(["+2"], told);
+        Assert.Equal(["+2"], callbacks);
 
         var firstReads = ReadOnAsync(firstRecords);
         await Eventually.TrueAsync(() => first.Assignment.Count == 1 && second.Assignment.Count == 1);
-        await Eventually.TrueAsync(() => told.Count >= heard.Length);
-        Assert.Equal(heard, told);
+        await Eventually.TrueAsync(() => callbacks.Count >= expected.Length);
+        Assert.Equal(expected, callbacks);
         await Eventually.TrueAsync(() => seen.Count >= 4);
         await store.AddAsync("t", 0, "0-2");
         await store.AddAsync("t", 1, "1-2");
@@ -151,9 +151,9 @@ public sealed class GroupConsumerTests
         await Outcome(second.DisposeAsync().AsTask());
         await Outcome(Task.WhenAll(firstReads, secondReads));
 
-        async Task ReadOnAsync(Reading records)
+        async Task ReadOnAsync(ConsumerEnumeration records)
         {
-            while (await records.AskAsync())
+            while (await records.MoveNextAsync())
             {
                 seen.Enqueue(records.Current.Value);
             }
@@ -161,7 +161,7 @@ public sealed class GroupConsumerTests
 
         Task Note(string what)
         {
-            told.Enqueue(what);
+            callbacks.Enqueue(what);
             return Task.CompletedTask;
         }
     }
@@ -177,7 +177,7 @@ public sealed class GroupConsumerTests
             OnRevoked = _ => consumer!.CommitAsync(),
         });
         consumer.Subscribe("t");
-        await using (var records = new Reading(consumer))
+        await using (var records = new ConsumerEnumeration(consumer))
         {
             Assert.Equal(["0-2"], await records.NextAsync(1));
         }
@@ -187,7 +187,7 @@ public sealed class GroupConsumerTests
     }
 
     [Fact]
-    public async Task What_was_given_out_is_not_committed_after_a_rewind_that_meets_a_revocation()
+    public async Task Delivered_records_are_not_committed_after_a_rewind_during_revocation()
     {
         await using var store = await FilledAsync(partitions: 1, each: 4);
         Consumer<string, string>? consumer = null;
@@ -201,7 +201,7 @@ public sealed class GroupConsumerTests
             },
         });
         consumer.Subscribe("t");
-        await using (var records = new Reading(consumer))
+        await using (var records = new ConsumerEnumeration(consumer))
         {
             Assert.Equal(["0-0", "0-1"], await records.NextAsync(2));
         }
@@ -216,15 +216,15 @@ public sealed class GroupConsumerTests
         await using var store = await RecordStore.StartAsync();
         await using var consumer = store.Consumer(InGroup);
         consumer.Subscribe("later");
-        await using var records = new Reading(consumer);
-        var next = records.AskAsync();
+        await using var records = new ConsumerEnumeration(consumer);
+        var next = records.MoveNextAsync();
         await Eventually.TrueAsync(async () => (await store.Client.Admin.DescribeGroupAsync("g")).State == "Stable");
         await store.CreateTopicAsync("later");
         await store.AddAsync("later", 0, "a");
         Assert.True(await Outcome(next));
         Assert.Equal("a", records.Current.Value);
         await Outcome(consumer.CommitAsync());
-        next = records.AskAsync();
+        next = records.MoveNextAsync();
         await Outcome(store.Client.Admin.AddPartitionsAsync("later", 2));
         await Outcome(store.Client.Cluster.RefreshAsync(["later"], false, store.Client.Cluster.View.Number, default));
         await store.AddAsync("later", 1, "b");
@@ -259,14 +259,14 @@ public sealed class GroupConsumerTests
         consumer.Subscribe("t");
         for (var i = 0; i < 2; i++)
         {
-            await using var records = new Reading(consumer);
-            var error = await Assert.ThrowsAsync<GroupException>(() => Outcome(records.AskAsync()));
+            await using var records = new ConsumerEnumeration(consumer);
+            var error = await Assert.ThrowsAsync<GroupException>(() => Outcome(records.MoveNextAsync()));
             Assert.Equal(SessionError.InvalidSessionTimeout, error.Error);
         }
     }
 
     [Fact]
-    public async Task Without_a_group_there_is_nothing_to_subscribe_or_commit_to_and_a_consumer_does_one_thing()
+    public async Task Subscribe_and_commit_need_a_group_and_subscribe_excludes_assign()
     {
         await using var store = await RecordStore.StartAsync();
         await using var alone = store.Consumer();

@@ -11,7 +11,7 @@ public sealed class GroupMembershipTests
     private readonly GroupMembership _member = new(Settings(), ["t"]);
 
     [Fact]
-    public void A_new_member_joins_with_the_id_that_it_is_told()
+    public void New_member_rejoins_with_its_assigned_member_id()
     {
         var join = Sent<JoinGroup>(_member.Begin());
         Assert.Equal(("g", "", 30_000, 60_000), (join.GroupId, join.MemberId, join.SessionTimeoutMs, join.RebalanceTimeoutMs));
@@ -23,19 +23,19 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void A_follower_waits_for_its_share()
+    public void Follower_waits_for_its_assignment()
     {
         _member.Begin();
         var sync = Sent<SyncGroup>(_member.OnJoined(Joined(leader: "m2")));
         Assert.Equal((3, "m1", "range", 0), (sync.Generation, sync.MemberId, sync.ProtocolName, sync.Assignments.Length));
-        var assign = Assert.IsType<GroupEffect.Assign>(_member.OnSynced(Synced(1, 2)));
+        var assign = Assert.IsType<GroupEffect.ReplicaAssignment>(_member.OnSynced(Synced(1, 2)));
         Assert.Equal("t-1 t-2", string.Join(' ', assign.Partitions));
         Assert.Equal(GroupState.Stable, _member.State);
         Assert.Equal(3, Sent<HeartbeatGroup>(_member.OnHeartbeatDue()).Generation);
     }
 
     [Fact]
-    public void The_leader_counts_partitions_and_shares_them_out_also_to_members_whose_subscription_makes_no_sense()
+    public void Leader_assigns_partitions_and_tolerates_an_unreadable_subscription()
     {
         _member.Begin();
         var find = Assert.IsType<GroupEffect.FindTopics>(_member.OnJoined(Joined(
@@ -68,8 +68,8 @@ public sealed class GroupMembershipTests
     public void A_rebalance_takes_the_partitions_before_the_member_joins_again_under_its_id()
     {
         Follow();
-        Assert.Equal(new GroupEffect.Revoke(AreLost: false), _member.OnAnswered(3, SessionError.RebalanceInProgress));
-        Assert.IsType<GroupEffect.Nothing>(_member.OnAnswered(3, SessionError.RebalanceInProgress));
+        Assert.Equal(new GroupEffect.Revoke(AreLost: false), _member.OnResponse(3, SessionError.RebalanceInProgress));
+        Assert.IsType<GroupEffect.Nothing>(_member.OnResponse(3, SessionError.RebalanceInProgress));
         Sent<HeartbeatGroup>(_member.OnHeartbeatDue());
         Assert.Equal("m1", Sent<JoinGroup>(_member.OnRevoked()).MemberId);
         Assert.IsType<GroupEffect.Nothing>(_member.OnHeartbeatDue());
@@ -78,24 +78,24 @@ public sealed class GroupMembershipTests
     [Theory]
     [InlineData(SessionError.UnknownMember, "")]
     [InlineData(SessionError.IllegalGeneration, "m1")]
-    public void A_member_that_the_group_has_given_up_loses_its_partitions(SessionError error, string joinsAs)
+    public void Fenced_member_loses_its_partitions(SessionError error, string joinsAs)
     {
         Follow();
-        Assert.Equal(new GroupEffect.Revoke(AreLost: true), _member.OnAnswered(3, error));
+        Assert.Equal(new GroupEffect.Revoke(AreLost: true), _member.OnResponse(3, error));
         Assert.Equal(joinsAs, Sent<JoinGroup>(_member.OnRevoked()).MemberId);
     }
 
     [Fact]
-    public void A_member_given_up_while_it_gives_partitions_up_has_lost_them()
+    public void Member_fenced_during_a_revocation_has_lost_its_partitions()
     {
         Follow();
-        _member.OnAnswered(3, SessionError.RebalanceInProgress);
-        Assert.Equal(new GroupEffect.Revoke(AreLost: true), _member.OnAnswered(3, SessionError.UnknownMember));
+        _member.OnResponse(3, SessionError.RebalanceInProgress);
+        Assert.Equal(new GroupEffect.Revoke(AreLost: true), _member.OnResponse(3, SessionError.UnknownMember));
         Assert.Equal("", Sent<JoinGroup>(_member.OnRevoked()).MemberId);
     }
 
     [Fact]
-    public void A_member_that_nobody_hears_any_more_starts_anew()
+    public void Member_whose_session_expired_rejoins_with_a_new_id()
     {
         Follow();
         Assert.Equal(new GroupEffect.Revoke(AreLost: true), _member.OnSessionLost());
@@ -104,10 +104,10 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void Answers_of_another_generation_are_not_heard()
+    public void Responses_of_another_generation_are_ignored()
     {
         Follow();
-        Assert.IsType<GroupEffect.Nothing>(_member.OnAnswered(2, SessionError.UnknownMember));
+        Assert.IsType<GroupEffect.Nothing>(_member.OnResponse(2, SessionError.UnknownMember));
         Assert.IsType<GroupEffect.Nothing>(_member.OnJoined(Joined(leader: "m2")));
         Assert.IsType<GroupEffect.Nothing>(_member.OnSynced(Synced(0)));
         Assert.IsType<GroupEffect.Nothing>(_member.OnRevoked());
@@ -117,7 +117,7 @@ public sealed class GroupMembershipTests
     [InlineData(SessionError.RebalanceInProgress, "m1")]
     [InlineData(SessionError.IllegalGeneration, "m1")]
     [InlineData(SessionError.UnknownMember, "")]
-    public void A_share_that_is_refused_makes_the_member_join_again(SessionError error, string joinsAs)
+    public void Rejected_SyncGroup_makes_the_member_rejoin(SessionError error, string joinsAs)
     {
         _member.Begin();
         _member.OnJoined(Joined(leader: "m2"));
@@ -125,7 +125,7 @@ public sealed class GroupMembershipTests
     }
 
     [Fact]
-    public void What_may_pass_is_tried_again_after_a_pause()
+    public void Retriable_error_rejoins_after_a_backoff()
     {
         _member.Begin();
         Assert.IsType<GroupEffect.JoinLater>(_member.OnFailed(new BrokerTimeoutException("late")));
@@ -142,7 +142,7 @@ public sealed class GroupMembershipTests
     [InlineData(SessionError.InvalidSessionTimeout)]
     [InlineData(SessionError.GroupFull)]
     [InlineData(SessionError.FencedInstance)]
-    public void What_will_not_pass_ends_the_membership(SessionError error)
+    public void Fatal_error_ends_the_membership(SessionError error)
     {
         _member.Begin();
         var fail = Assert.IsType<GroupEffect.Fail>(_member.OnJoined(Refused(error)));

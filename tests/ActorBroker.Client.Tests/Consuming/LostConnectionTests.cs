@@ -15,11 +15,11 @@ public sealed class LostConnectionTests
     public async Task A_member_that_loses_its_connection_keeps_its_partitions()
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.groups.consumer.heartbeat-interval-min=40s", "broker.groups.consumer.heartbeat-interval-max=40s"] });
-        var network = new MeddlingNetwork();
+        var network = new InterceptingNetwork();
         using var system = Applications.Remote(network, "actorbroker.client.connect-timeout = 1s", node.Bootstrap);
         var client = BrokerClient.Get(system);
         await client.Admin.CreateTopicAsync(new NewTopic("t", 2));
-        var told = new ConcurrentQueue<string>();
+        var callbacks = new ConcurrentQueue<string>();
         await using var consumer = client.CreateConsumer(new ConsumerOptions<string, string>
         {
             GroupId = "g",
@@ -29,24 +29,24 @@ public sealed class LostConnectionTests
         consumer.Subscribe("t");
         await Eventually.TrueAsync(() => consumer.Assignment.Count == 2);
 
-        var said = Heartbeats();
-        network.Meddle = (request, response) => request is MetadataRequest ? null : response;    // breaks the connection of heartbeats, too
+        var heartbeatsBefore = Heartbeats();
+        network.Intercept = (request, response) => request is MetadataRequest ? null : response;    // breaks the connection of heartbeats, too
         await Assert.ThrowsAnyAsync<BrokerException>(() => client.Cluster.AskAnyAsync<ClusterDescribed>(new DescribeCluster(["t"], false), TimeSpan.FromSeconds(1), default));
-        network.Meddle = (_, response) => response;
-        await Eventually.TrueAsync(() => Heartbeats() > said, within: TimeSpan.FromSeconds(4));    // the next one is due in forty
-        Assert.Equal(["+2"], told);
+        network.Intercept = (_, response) => response;
+        await Eventually.TrueAsync(() => Heartbeats() > heartbeatsBefore, within: TimeSpan.FromSeconds(4));    // the next one is due in forty
+        Assert.Equal(["+2"], callbacks);
 
-        int Heartbeats() => network.Asked.Count(asked => asked.Request is ConsumerGroupHeartbeatRequest);
+        int Heartbeats() => network.Requests.Count(sent => sent.Request is ConsumerGroupHeartbeatRequest);
 
         Task Note(string what)
         {
-            told.Enqueue(what);
+            callbacks.Enqueue(what);
             return Task.CompletedTask;
         }
     }
 
     [Fact]
-    public async Task Nobody_is_at_the_end_of_a_partition_whose_node_is_away()
+    public async Task Lag_is_unknown_while_the_leader_is_unreachable()
     {
         await using var node = await BrokerNode.StartAsync();
         using var system = Applications.Remote("", node.Bootstrap);
@@ -71,11 +71,11 @@ public sealed class LostConnectionTests
 
     /// <summary>Sequential refreshes would each wait for a longer backoff.</summary>
     [Fact]
-    public async Task Who_leads_the_partitions_of_many_topics_is_asked_in_one_question()
+    public async Task Leaders_of_many_topics_are_fetched_in_one_metadata_request()
     {
         const int Topics = 12;
         await using var node = await BrokerNode.StartAsync();
-        var network = new MeddlingNetwork();
+        var network = new InterceptingNetwork();
         using var system = Applications.Remote(network, "", node.Bootstrap);
         var client = BrokerClient.Get(system);
         var partitions = Enumerable.Range(0, Topics).Select(number => new TopicPartition($"t{number}", 0)).ToArray();
@@ -94,15 +94,15 @@ public sealed class LostConnectionTests
         }
 
         Assert.Equal(Topics, count);
-        Assert.True(network.Asked.Count(asked => asked.Request is MetadataRequest) < Topics / 2);
+        Assert.True(network.Requests.Count(sent => sent.Request is MetadataRequest) < Topics / 2);
     }
 
     /// <summary>Simulates a hung node, whose connections stay open without responses.</summary>
     [Fact]
-    public async Task A_fetch_that_is_never_answered_is_sent_again_on_another_connection()
+    public async Task Fetch_without_a_response_is_retried_on_another_connection()
     {
         await using var node = await BrokerNode.StartAsync();
-        var network = new MeddlingNetwork();
+        var network = new InterceptingNetwork();
         using var system = Applications.Remote(network, "actorbroker.client.connect-timeout = 1s", node.Bootstrap);
         var client = BrokerClient.Get(system);
         await client.Admin.CreateTopicAsync(new NewTopic("t", 1));
@@ -116,8 +116,8 @@ public sealed class LostConnectionTests
         network.Withhold = request => request is FetchRequest;
         await producer.SendAsync(new("t", "k", "2"));
         var next = records.MoveNextAsync().AsTask();
-        var sessions = network.Asked.Count(asked => asked.Request is ApiVersionsRequest);
-        await Eventually.TrueAsync(() => network.Asked.Count(asked => asked.Request is ApiVersionsRequest) > sessions, within: TimeSpan.FromSeconds(30));
+        var sessions = network.Requests.Count(sent => sent.Request is ApiVersionsRequest);
+        await Eventually.TrueAsync(() => network.Requests.Count(sent => sent.Request is ApiVersionsRequest) > sessions, within: TimeSpan.FromSeconds(30));
         network.Withhold = _ => false;
 
         Assert.True(await next.WaitAsync(TimeSpan.FromSeconds(30)));
@@ -127,22 +127,22 @@ public sealed class LostConnectionTests
     /// <summary>Nothing else in this client refreshes the metadata.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    public async Task Partitions_of_a_node_that_died_are_read_on_where_they_are_led_then()
+    public async Task Consumer_follows_a_failover_to_the_new_leader()
     {
         await using var node = await BrokerNode.StartAsync();
-        var network = new MeddlingNetwork();
+        var network = new InterceptingNetwork();
         using var system = Applications.Remote(network, "", node.Bootstrap);
         var client = BrokerClient.Get(system);
         await client.Admin.CreateTopicAsync(new NewTopic("t", 1));
         const string DeadHost = "localhost";    // the same node under another name, with connections of its own
-        network.Meddle = (_, response) => response is MetadataResponse metadata ? LedBy(metadata, 99) : response;
+        network.Intercept = (_, response) => response is MetadataResponse metadata ? LedBy(metadata, 99) : response;
         await using var consumer = client.CreateConsumer<string, string>();
         consumer.Assign(new TopicPartitionStart(new("t", 0), Start.Earliest));
         await using var records = consumer.GetAsyncEnumerator();
         var next = records.MoveNextAsync().AsTask();
-        await Eventually.TrueAsync(() => network.Asked.Any(asked => asked.Request is FetchRequest));
+        await Eventually.TrueAsync(() => network.Requests.Any(sent => sent.Request is FetchRequest));
 
-        (network.Meddle, network.DeadHost) = ((_, response) => response, DeadHost);
+        (network.Intercept, network.DeadHost) = ((_, response) => response, DeadHost);
         using var writer = Applications.Remote("", node.Bootstrap);
         await using var producer = BrokerClient.Get(writer).CreateProducer<string, string>();
         await producer.SendAsync(new("t", "k", "1"));
@@ -168,7 +168,7 @@ public sealed class LostConnectionTests
         await using var node = await BrokerNode.StartAsync();
         for (var round = 0; round < 10; round++)
         {
-            using var system = Applications.Remote(new MeddlingNetwork(), "", node.Bootstrap);
+            using var system = Applications.Remote(new InterceptingNetwork(), "", node.Bootstrap);
             var client = BrokerClient.Get(system);
             if (round == 0)
             {
@@ -191,11 +191,11 @@ public sealed class LostConnectionTests
     public async Task A_static_member_that_was_killed_has_its_partitions_back_long_before_its_session_ends()
     {
         await using var node = await BrokerNode.StartAsync();
-        for (var life = 0; life < 2; life++)
+        for (var run = 0; run < 2; run++)
         {
             using var system = Applications.Remote("", node.Bootstrap);
             var client = BrokerClient.Get(system);
-            if (life == 0)
+            if (run == 0)
             {
                 await client.Admin.CreateTopicAsync(new NewTopic("t", 1));
             }

@@ -8,7 +8,7 @@ namespace ActorBroker.Client.Tests.Consuming;
 public sealed class LostObjectTests
 {
     [Fact]
-    public async Task A_consumer_is_told_the_offset_that_the_broker_cannot_read_and_where_to_find_the_cause()
+    public async Task Error_names_the_unreadable_offset_and_where_to_find_the_cause()
     {
         await using var node = await BrokerNode.StartAsync();
         using var system = Applications.Remote("", node.Bootstrap);

@@ -7,22 +7,22 @@ namespace ActorBroker.Client.Tests.Consuming;
 public sealed class OutOfRangeTests
 {
     [Fact]
-    public async Task With_earliest_reading_goes_on_at_the_first_record_that_is_still_there()
+    public async Task Earliest_resets_to_the_log_start()
     {
-        await using var store = await ForgottenAsync();
+        await using var store = await WithDeletedRecordsAsync();
         await using var consumer = store.Consumer(new() { OffsetReset = OffsetReset.Earliest });
         consumer.Assign(new TopicPartitionStart(At("t"), Start.At(Offset.Zero)));
         Assert.Equal(["2", "3"], await ReadAsync(consumer, 2));
     }
 
     [Fact]
-    public async Task With_latest_reading_goes_on_at_the_next_record_to_come()
+    public async Task Latest_resets_to_the_log_end()
     {
-        await using var store = await ForgottenAsync();
+        await using var store = await WithDeletedRecordsAsync();
         await using var consumer = store.Consumer(new() { OffsetReset = OffsetReset.Latest });
         consumer.Assign(new TopicPartitionStart(At("t"), Start.At(Offset.Zero)));
-        await using var records = new Reading(consumer);
-        var next = records.AskAsync();
+        await using var records = new ConsumerEnumeration(consumer);
+        var next = records.MoveNextAsync();
         await Eventually.TrueAsync(() => consumer.Position(At("t")) == new Offset(4));
 
         await store.AddAsync("t", 0, "4");
@@ -33,22 +33,22 @@ public sealed class OutOfRangeTests
     [Fact]
     public async Task Beyond_the_end_is_out_of_range_too()
     {
-        await using var store = await ForgottenAsync();
+        await using var store = await WithDeletedRecordsAsync();
         await using var consumer = store.Consumer(new() { OffsetReset = OffsetReset.Earliest });
         consumer.Assign(new TopicPartitionStart(At("t"), Start.At(new Offset(100))));
         Assert.Equal(["2", "3"], await ReadAsync(consumer, 2));
     }
 
     [Fact]
-    public async Task With_error_the_enumeration_fails_each_time_until_somebody_seeks()
+    public async Task Error_policy_fails_every_enumeration_until_a_seek()
     {
-        await using var store = await ForgottenAsync();
+        await using var store = await WithDeletedRecordsAsync();
         await using var consumer = store.Consumer(new() { OffsetReset = OffsetReset.Error });
         consumer.Assign(new TopicPartitionStart(At("t"), Start.At(Offset.Zero)));
         for (var i = 0; i < 2; i++)
         {
-            await using var records = new Reading(consumer);
-            var error = await Assert.ThrowsAsync<OffsetOutOfRangeException>(() => Outcome(records.AskAsync()));
+            await using var records = new ConsumerEnumeration(consumer);
+            var error = await Assert.ThrowsAsync<OffsetOutOfRangeException>(() => Outcome(records.MoveNextAsync()));
             Assert.Equal((At("t"), Offset.Zero), (error.Partition, error.Offset));
         }
 
@@ -57,27 +57,27 @@ public sealed class OutOfRangeTests
     }
 
     [Fact]
-    public async Task With_error_a_group_without_a_position_fails()
+    public async Task Error_policy_fails_a_group_without_a_committed_offset()
     {
-        await using var store = await ForgottenAsync();
+        await using var store = await WithDeletedRecordsAsync();
         await using var consumer = store.Consumer(new() { OffsetReset = OffsetReset.Error, GroupId = "g" });
         consumer.Assign(new TopicPartitionStart(At("t"), Start.Committed));
-        await using var records = new Reading(consumer);
-        await Assert.ThrowsAsync<OffsetOutOfRangeException>(() => Outcome(records.AskAsync()));
+        await using var records = new ConsumerEnumeration(consumer);
+        await Assert.ThrowsAsync<OffsetOutOfRangeException>(() => Outcome(records.MoveNextAsync()));
     }
 
     [Fact]
     public async Task A_partition_that_does_not_exist_is_an_error()
     {
-        await using var store = await ForgottenAsync();
+        await using var store = await WithDeletedRecordsAsync();
         await using var consumer = store.Consumer();
         consumer.Assign(At("t", 7));
-        await using var records = new Reading(consumer);
-        await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => Outcome(records.AskAsync()));
+        await using var records = new ConsumerEnumeration(consumer);
+        await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => Outcome(records.MoveNextAsync()));
     }
 
     /// <summary>Records "0" to "3", of which the first two are gone.</summary>
-    private static async Task<RecordStore> ForgottenAsync()
+    private static async Task<RecordStore> WithDeletedRecordsAsync()
     {
         var store = await StartAsync();
         await store.CreateTopicAsync("t");

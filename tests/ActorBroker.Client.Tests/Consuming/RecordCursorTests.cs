@@ -62,7 +62,7 @@ public sealed class RecordCursorTests
     [Theory]
     [InlineData(-1)]
     [InlineData(long.MaxValue)]
-    public void A_time_that_no_calendar_has_is_none(long timestampMs)
+    public void Timestamp_outside_the_calendar_is_null(long timestampMs)
     {
         var writer = new BatchWriter { BaseOffset = Offset.Zero };
         writer.Add(timestampMs, (byte[]?)null, (byte[]?)null);
@@ -82,7 +82,7 @@ public sealed class RecordCursorTests
     }
 
     [Fact]
-    public void What_the_deserializer_does_not_take_fails_at_its_record_again_and_again()
+    public void Deserialization_error_is_thrown_repeatedly_at_its_record()
     {
         var writer = new BatchWriter { BaseOffset = Offset.Zero };
         writer.Add(0, (byte[]?)null, "good"u8);
@@ -96,7 +96,7 @@ public sealed class RecordCursorTests
     }
 
     [Fact]
-    public void A_null_is_no_zero()
+    public void Null_is_not_read_as_zero()
     {
         var writer = new BatchWriter { BaseOffset = Offset.Zero };
         writer.Add(0, new byte[4], new byte[4]);
@@ -114,7 +114,7 @@ public sealed class RecordCursorTests
     }
 
     [Fact]
-    public void A_run_of_batches_is_measured_by_its_heads()
+    public void Run_of_batches_is_measured_by_its_headers()
     {
         Assert.True(Measure(0, out var next, Batch(0, "a", "b"), Batch(5, "c")));
         Assert.Equal(new Offset(6), next);

@@ -10,9 +10,9 @@ namespace ActorBroker.Client.Tests.Consuming;
 /// <summary>A broker node, a client connected to it, and an actor that appends raw batches.</summary>
 internal sealed class RecordStore : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
     private readonly BrokerNode _node;
-    private readonly IActorRef _hand;
+    private readonly IActorRef _writer;
 
     private RecordStore(BrokerNode node)
     {
@@ -20,7 +20,7 @@ internal sealed class RecordStore : IAsyncDisposable
         System = Applications.Remote("actorbroker.client.consumer { heartbeat-interval = 50ms, session-timeout = 30s }", node.Bootstrap);
         Client = BrokerClient.Get(System);
         var client = Client;
-        _hand = System.ActorOf(Props.Create(() => new Hand(client.Cluster.WayTo(node.Bootstrap))));
+        _writer = System.ActorOf(Props.Create(() => new BatchWriterActor(client.Cluster.RouteTo(node.Bootstrap))));
     }
 
     public BrokerClient Client { get; }
@@ -32,9 +32,9 @@ internal sealed class RecordStore : IAsyncDisposable
         Set = ["broker.groups.session-timeout-min=100ms", "broker.groups.consumer.heartbeat-interval-min=50ms"],
     }));
 
-    public static Task<T> Outcome<T>(Task<T> task) => task.WaitAsync(Patience);
+    public static Task<T> Outcome<T>(Task<T> task) => task.WaitAsync(TimeLimit);
 
-    public static Task Outcome(Task task) => task.WaitAsync(Patience);
+    public static Task Outcome(Task task) => task.WaitAsync(TimeLimit);
 
     public static TopicPartition At(string topic, int partition = 0) => new(topic, partition);
 
@@ -55,8 +55,8 @@ internal sealed class RecordStore : IAsyncDisposable
 
     public async Task AddBatchAsync(string topic, int partition, byte[] batch)
     {
-        var answer = await _hand.Ask<object>(new StoreBatch(0, At(topic, partition), -1, batch), Patience);
-        Assert.IsType<BatchStored>(answer);
+        var response = await _writer.Ask<object>(new StoreBatch(0, At(topic, partition), -1, batch), TimeLimit);
+        Assert.IsType<BatchStored>(response);
     }
 
     public Consumer<string, string> Consumer(ConsumerOptions<string, string>? options = null) => Client.CreateConsumer(options);
@@ -64,7 +64,7 @@ internal sealed class RecordStore : IAsyncDisposable
     /// <summary>Reads this many values in a new enumeration.</summary>
     public static async Task<List<string>> ReadAsync(Consumer<string, string> consumer, int count)
     {
-        await using var records = new Reading(consumer);
+        await using var records = new ConsumerEnumeration(consumer);
         return await records.NextAsync(count);
     }
 
@@ -75,12 +75,12 @@ internal sealed class RecordStore : IAsyncDisposable
     }
 
     /// <summary>Sends one batch at a time.</summary>
-    private sealed class Hand : ReceiveActor, IWithStash
+    private sealed class BatchWriterActor : ReceiveActor, IWithStash
     {
         private readonly ICanTell _node;
         private IActorRef _session = ActorRefs.Nobody;
 
-        public Hand(ICanTell node)
+        public BatchWriterActor(ICanTell node)
         {
             _node = node;
             Receive<ProducerOpened>(_ =>
@@ -89,7 +89,7 @@ internal sealed class RecordStore : IAsyncDisposable
                 Become(Idle);
                 Stash.UnstashAll();
             });
-            Receive<OutOfReach>(_ => Open());
+            Receive<BrokerUnreachable>(_ => Open());
             ReceiveAny(_ => Stash.Stash());
         }
 
@@ -110,9 +110,9 @@ internal sealed class RecordStore : IAsyncDisposable
         private void Waiting(IActorRef sender)
         {
             Receive<StoreBatch>(_ => Stash.Stash());
-            ReceiveAny(answer =>
+            ReceiveAny(response =>
             {
-                sender.Tell(answer);
+                sender.Tell(response);
                 UnbecomeStacked();
                 Stash.Unstash();
             });
@@ -121,7 +121,7 @@ internal sealed class RecordStore : IAsyncDisposable
 }
 
 /// <summary>One enumeration of a consumer.</summary>
-internal sealed class Reading(Consumer<string, string> consumer, CancellationToken ct = default) : IAsyncDisposable
+internal sealed class ConsumerEnumeration(Consumer<string, string> consumer, CancellationToken ct = default) : IAsyncDisposable
 {
     private readonly IAsyncEnumerator<ConsumeResult<string, string>> _records = consumer.GetAsyncEnumerator(ct);
 
@@ -143,7 +143,7 @@ internal sealed class Reading(Consumer<string, string> consumer, CancellationTok
     }
 
     /// <summary>Requests the next record without awaiting it, which marks the delivered ones as processed.</summary>
-    public Task<bool> AskAsync() => _records.MoveNextAsync().AsTask();
+    public Task<bool> MoveNextAsync() => _records.MoveNextAsync().AsTask();
 
     public ConsumeResult<string, string> Current => _records.Current;
 

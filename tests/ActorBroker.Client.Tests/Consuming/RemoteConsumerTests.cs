@@ -9,7 +9,7 @@ namespace ActorBroker.Client.Tests.Consuming;
 public sealed class RemoteConsumerTests
 {
     [Fact]
-    public async Task A_group_is_read_over_the_network_and_goes_on_after_the_node_has_restarted()
+    public async Task Remote_group_consumer_resumes_after_a_node_restart()
     {
         var folder = Path.Combine(Path.GetTempPath(), $"actorbroker-tests-{Guid.NewGuid():N}");
         var options = new BrokerNodeOptions { DataFolder = folder, KafkaPort = FreePorts.Take() };
@@ -26,9 +26,9 @@ public sealed class RemoteConsumerTests
         await using (var consumer = client.CreateConsumer<string, string>(new() { GroupId = "g" }))
         {
             consumer.Subscribe("t");
-            await using var records = new Reading(consumer);
+            await using var records = new ConsumerEnumeration(consumer);
             Assert.Equal(Enumerable.Range(0, 50).Select(i => $"{i}"), await records.NextAsync(50));
-            var next = records.AskAsync();
+            var next = records.MoveNextAsync();
             await Outcome(node.StopAsync());
             node = await BrokerNode.StartAsync(options);
             await Outcome(producer.SendAsync(new("t", "k", "after")));

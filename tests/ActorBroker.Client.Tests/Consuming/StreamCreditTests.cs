@@ -26,7 +26,7 @@ public sealed class StreamCreditTests
     }
 
     [Fact]
-    public void What_is_held_is_not_granted()
+    public void Buffered_bytes_are_not_granted()
     {
         var credit = new StreamCredit(1000);
         credit.Open(5000);
@@ -69,7 +69,7 @@ public sealed class StreamCreditTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Whatever_comes_and_goes_the_node_never_has_more_than_the_share_and_never_nothing_when_all_is_consumed(int seed)
+    public void Outstanding_credit_never_exceeds_the_share_and_never_stalls(int seed)
     {
         var random = new Random(seed);
         var credit = new StreamCredit(1000);

@@ -9,7 +9,7 @@ public sealed class UnackedRecordsTests
     private readonly UnackedRecords<int, int> _unacked = new(new DeliveryIds());
 
     [Fact]
-    public void A_position_moves_over_what_is_acknowledged_without_a_gap_each_partition_by_itself()
+    public void Offset_advances_per_partition_over_gapless_acknowledgements()
     {
         Add("a", 0, 1, 2);
         Add("b", 7, 9);
@@ -33,7 +33,7 @@ public sealed class UnackedRecordsTests
     }
 
     [Fact]
-    public void Positions_that_were_not_committed_are_tried_again_unless_they_have_moved()
+    public void Failed_commit_is_retried_unless_the_offset_has_advanced()
     {
         Add("a", 0, 1);
         Add("b", 0);
@@ -46,12 +46,12 @@ public sealed class UnackedRecordsTests
     }
 
     [Fact]
-    public void What_comes_again_keeps_its_number_and_order_and_gets_a_new_time()
+    public void Redelivery_keeps_ids_and_order_and_restarts_the_timeout()
     {
         Add("a", 0, 1, 2);
         _unacked.Acknowledge(2);
         Assert.Equal(TimeSpan.Zero, _unacked.OldestAt);
-        Assert.Equal([1L, 3], _unacked.Again(TimeSpan.FromSeconds(5)).Select(delivery => delivery.DeliveryId));
+        Assert.Equal([1L, 3], _unacked.Redeliver(TimeSpan.FromSeconds(5)).Select(delivery => delivery.DeliveryId));
         Assert.Equal(TimeSpan.FromSeconds(5), _unacked.OldestAt);
     }
 

@@ -17,7 +17,7 @@ public sealed class ConsumerProtocolTests
         Convert.ToHexString(ConsumerProtocol.Assignment([new("ab", 3), new("ab", 4)]).Span));
 
     [Fact]
-    public void What_is_written_is_read()
+    public void Subscription_and_assignment_round_trip()
     {
         Assert.Equal(["a", "b"], ConsumerProtocol.TopicsOf(ConsumerProtocol.Subscription(["a", "b"]))!.Value.ToArray());
         Assert.Equal(Some, ConsumerProtocol.PartitionsOf(ConsumerProtocol.Assignment(Some))!.Value.ToArray());

@@ -11,9 +11,9 @@ public sealed class KeyLanesTests
 
     /// <summary>Simulates slow and failing handlers, reads of any length, commits, and crashes that keep only the last commit.</summary>
     [Fact]
-    public void In_any_life_every_record_is_done_and_none_before_those_of_its_key()
+    public void Every_record_is_processed_in_key_order_in_all_simulated_runs()
     {
-        for (var seed = 0; seed < 60; seed++) new Life(seed).Run();
+        for (var seed = 0; seed < 60; seed++) new SimulationRun(seed).Run();
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class KeyLanesTests
     private static ConsumeResult<byte[]?, byte[]?> Record(long offset, int? key) =>
         new(Orders, new Offset(offset), 0, key is { } some ? BitConverter.GetBytes(some) : null, [1, 2, 3], [], LeaderEpoch.None);
 
-    private sealed class Life
+    private sealed class SimulationRun
     {
         private const int Concurrency = 4;
         private const int CountMax = 24;
@@ -88,7 +88,7 @@ public sealed class KeyLanesTests
         private (Offset Position, string Metadata) _commit = (Offset.Zero, "");
         private long _nowMs;
 
-        public Life(int seed)
+        public SimulationRun(int seed)
         {
             (_seed, _random) = (seed, new Random(seed));
             var keys = 1 + _random.Next(40);
@@ -109,7 +109,7 @@ public sealed class KeyLanesTests
 
         private void Step(int chance)
         {
-            _lanes.Wake(++_nowMs);
+            _lanes.ResumeDue(++_nowMs);
             if (chance < 3) Restart();
             else if (chance < 30) Commit();
             else if (chance < 400) Pull();
@@ -142,8 +142,8 @@ public sealed class KeyLanesTests
 
         private void Refill()
         {
-            if (!_lanes.HasRoom || _partition.Hungry.Count == 0) return;
-            var from = _partition.Hungry.Min(lane => lane.LeftFrom);
+            if (!_lanes.HasRoom || _partition.NeedRefill.Count == 0) return;
+            var from = _partition.NeedRefill.Min(lane => lane.UnbufferedFrom);
             var end = from + 1 + _random.Next(40);
             _lanes.Refill(_partition, from, end, _log.Where(record => record.Offset >= from && record.Offset < end));
             Assert.True(_lanes.Held <= CountMax + 40, $"seed {_seed}: holds {_lanes.Held}");

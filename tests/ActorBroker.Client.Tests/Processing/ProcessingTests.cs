@@ -11,7 +11,7 @@ namespace ActorBroker.Client.Tests.Processing;
 public sealed class ProcessingTests(RetryNode node)
 {
     [Fact]
-    public async Task Keys_of_one_partition_go_on_beside_a_slow_one_and_only_what_is_done_is_committed()
+    public async Task Other_keys_continue_beside_a_slow_one_and_only_finished_records_are_committed()
     {
         await node.WriteAsync("beside", ["b1", "a1", "a2", "b2", "c1", "b3"]);
         var seen = Channel.CreateUnbounded<string>();
@@ -22,12 +22,12 @@ public sealed class ProcessingTests(RetryNode node)
         }))
         {
             Assert.Equal(["a1", "b1", "b2", "b3", "c1"], (await TakeAsync(seen, 5)).Order());
-            await node.UntilPositionAsync("beside", 1);
+            await node.UntilCommittedAsync("beside", 1);
         }
 
         // The next member processes only the unfinished records.
         await using var next = Start(Options("beside"), async (record, ct) => await seen.Writer.WriteAsync(record.Value, ct));
-        await node.UntilPositionAsync("beside", 6);
+        await node.UntilCommittedAsync("beside", 6);
         Assert.Equal(["a1", "a2"], await TakeAsync(seen, seen.Reader.Count));
     }
 
@@ -42,7 +42,7 @@ public sealed class ProcessingTests(RetryNode node)
 
         await using var run = Start(Options("marked"), (_, _) => Task.CompletedTask);
 
-        await node.UntilPositionAsync("marked", 2);
+        await node.UntilCommittedAsync("marked", 2);
     }
 
     [Fact]
@@ -53,11 +53,11 @@ public sealed class ProcessingTests(RetryNode node)
         await using var run = Start(Options("thrown"), (record, _) => record.Value == "a2" ? throw new InvalidDataException("no") : Task.CompletedTask);
 
         await Assert.ThrowsAsync<InvalidDataException>(() => run.Ended);
-        Assert.Equal(1, await node.PositionAsync("thrown"));
+        Assert.Equal(1, await node.CommittedOffsetAsync("thrown"));
     }
 
     [Fact]
-    public async Task Without_order_a_key_goes_on_while_its_record_waits_in_the_retry_topic()
+    public async Task Without_key_order_a_key_continues_while_its_record_is_in_the_retry_topic()
     {
         await node.WriteAsync("loose", ["a1", "a2"]);
         var seen = Channel.CreateUnbounded<string>();
@@ -69,8 +69,8 @@ public sealed class ProcessingTests(RetryNode node)
         });
 
         Assert.Equal(["a1/0 loose", "a1/1 loose.retry", "a2/0 loose"], (await TakeAsync(seen, 3)).Order());
-        Assert.StartsWith("System.IO.InvalidDataException: no stock", Assert.Single(await node.LettersAsync("loose", 1)).Exception, StringComparison.Ordinal);
-        await node.UntilPositionAsync("loose", 2);
+        Assert.StartsWith("System.IO.InvalidDataException: no stock", Assert.Single(await node.DeadLettersAsync("loose", 1)).Exception, StringComparison.Ordinal);
+        await node.UntilCommittedAsync("loose", 2);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class ProcessingTests(RetryNode node)
         });
 
         Assert.Equal(["a1/0", "a1/1", "a1/2", "a2/0"], await TakeAsync(seen, 4));
-        var letter = Assert.Single(await node.LettersAsync("strict", 1));
+        var letter = Assert.Single(await node.DeadLettersAsync("strict", 1));
         Assert.Equal(("no stock", "strict-0@0", 3), (letter.Reason, letter.Origin, letter.Attempts));
 
         // The dead letter passed through the retry topic undelivered, and leaves no lag there.
@@ -99,7 +99,7 @@ public sealed class ProcessingTests(RetryNode node)
     [Theory]
     [InlineData("capped", false)]
     [InlineData("capped-in-order", true)]
-    public async Task A_delay_above_the_longest_counts_as_the_longest(string name, bool keepsKeyOrder)
+    public async Task Delay_above_the_maximum_is_capped(string name, bool keepsKeyOrder)
     {
         await node.WriteAsync(name, ["a1"]);
         await node.Client.Admin.SetRetriesAsync(name, RetrySettings.After("1ms"));
@@ -111,11 +111,11 @@ public sealed class ProcessingTests(RetryNode node)
             return Task.CompletedTask;
         });
 
-        Assert.Equal(2, Assert.Single(await node.LettersAsync(name, 1)).Attempts);
+        Assert.Equal(2, Assert.Single(await node.DeadLettersAsync(name, 1)).Attempts);
     }
 
     [Fact]
-    public async Task A_key_that_waits_does_so_over_a_restart_with_its_attempts_and_the_others_do_not()
+    public async Task Backoff_and_attempt_count_survive_a_restart_without_blocking_other_keys()
     {
         await node.WriteAsync("restart", ["a1", "b1", "a2", "b2"]);
         var seen = Channel.CreateUnbounded<string>();
@@ -131,10 +131,10 @@ public sealed class ProcessingTests(RetryNode node)
         }
 
         // A backoff is capped by the group's maximum delay, so lowering that ends the one-hour wait.
-        Assert.Equal(0, await node.PositionAsync("restart"));
+        Assert.Equal(0, await node.CommittedOffsetAsync("restart"));
         await node.Client.Admin.AlterConfigsAsync("restart.retry", new Dictionary<string, string> { ["retry.delays"] = "1ms", ["delivery.delay.max.ms"] = "1" });
         await using var last = Start(Options("restart", "1ms") with { KeepsKeyOrder = true }, HandleAsync);
-        await node.UntilPositionAsync("restart", 6);
+        await node.UntilCommittedAsync("restart", 6);
         Assert.Equal(["a1/1", "a2/0", "a3/0"], await TakeAsync(seen, seen.Reader.Count));
 
         Task HandleAsync(ConsumeResult<string, string> record, CancellationToken ct)
@@ -163,7 +163,7 @@ public sealed class ProcessingTests(RetryNode node)
             members.RemoveAt(0);
         }
 
-        await Eventually.TrueAsync(() => next.Values.Sum() >= 12 * Rounds * Each || !wrong.IsEmpty, RetryNode.Patience);
+        await Eventually.TrueAsync(() => next.Values.Sum() >= 12 * Rounds * Each || !wrong.IsEmpty, RetryNode.TimeLimit);
         foreach (var member in members) await member.DisposeAsync();
         Assert.Empty(wrong);
 
@@ -178,7 +178,7 @@ public sealed class ProcessingTests(RetryNode node)
     }
 
     [Fact]
-    public async Task A_record_that_the_broker_does_not_take_back_is_not_passed()
+    public async Task Record_whose_retry_is_rejected_is_not_committed()
     {
         await node.WriteAsync("refused", ["a1", "b1", "c1"]);
         using var refusal = node.Node.Faults.Refuse(ApiKey.Produce, ErrorCode.InvalidRecord, topic: "refused.retry");
@@ -186,7 +186,7 @@ public sealed class ProcessingTests(RetryNode node)
         await using var run = Start(Options("refused", "1ms"), (record, _) => record.Value == "b1" ? throw new InvalidDataException("no") : Task.CompletedTask);
 
         await Assert.ThrowsAsync<ProduceException>(() => run.Ended);
-        Assert.Equal(1, await node.PositionAsync("refused"));
+        Assert.Equal(1, await node.CommittedOffsetAsync("refused"));
     }
 
     [Fact]
@@ -208,7 +208,7 @@ public sealed class ProcessingTests(RetryNode node)
     };
 
     private static Task<List<string>> TakeAsync(Channel<string> seen, int count) =>
-        seen.Reader.ReadAllAsync().Take(count).ToListAsync().AsTask().WaitAsync(RetryNode.Patience);
+        seen.Reader.ReadAllAsync().Take(count).ToListAsync().AsTask().WaitAsync(RetryNode.TimeLimit);
 
     private Run Start(ProcessingOptions<string, string> options, Func<ConsumeResult<string, string>, CancellationToken, Task> handler)
     {
@@ -218,7 +218,7 @@ public sealed class ProcessingTests(RetryNode node)
 
     private sealed class Run(Task processing, CancellationTokenSource stop) : IAsyncDisposable
     {
-        public Task Ended => processing.WaitAsync(RetryNode.Patience);
+        public Task Ended => processing.WaitAsync(RetryNode.TimeLimit);
 
         public async ValueTask DisposeAsync()
         {

@@ -7,7 +7,7 @@ public sealed class BufferBudgetTests
     private readonly BufferBudget _budget = new(100);
 
     [Fact]
-    public async Task Who_waits_goes_first_and_in_line()
+    public async Task Waiters_are_served_first_and_in_order()
     {
         Assert.True(_budget.TryTake(80));
         var first = _budget.TakeAsync(60, CancellationToken.None);
@@ -15,7 +15,7 @@ public sealed class BufferBudgetTests
 
         Assert.False(_budget.TryTake(1));
         Assert.False(first.IsCompleted || second.IsCompleted);
-        _budget.Give(80);
+        _budget.Release(80);
         await Task.WhenAll(first, second);
 
         Assert.Equal(70, _budget.Taken);
@@ -25,7 +25,7 @@ public sealed class BufferBudgetTests
     }
 
     [Fact]
-    public async Task Who_gives_up_lets_the_next_one_through()
+    public async Task Cancelled_waiter_lets_the_next_one_proceed()
     {
         Assert.True(_budget.TryTake(80));
         using var cancel = new CancellationTokenSource();
@@ -61,7 +61,7 @@ public sealed class BufferBudgetTests
                 }
 
                 Interlocked.Add(ref held, -count);
-                _budget.Give(count);
+                _budget.Release(count);
             }
         }))).WaitAsync(TimeSpan.FromSeconds(60));
 

@@ -26,7 +26,7 @@ internal enum Reaction
     Overloaded,
     Invalid,
 
-    /// <summary>Holds the batch until <see cref="FakeProducerBroker.GoOn"/>.</summary>
+    /// <summary>Holds the batch until <see cref="FakeProducerBroker.Resume"/>.</summary>
     Stall,
 }
 
@@ -45,7 +45,7 @@ internal sealed class FakeProducerBroker : IDisposable
             akka.loglevel = OFF
             akka.stdout-loglevel = OFF
             actorbroker.client {
-              contact-points = ["{{FakeAnswers.Here}}"]
+              contact-points = ["{{FakeResponses.Here}}"]
               metadata-backoff-min = 2ms
               metadata-backoff-max = 10ms
               producer { {{producer}} }
@@ -69,7 +69,7 @@ internal sealed class FakeProducerBroker : IDisposable
     /// <summary>Each batch that came, by record count.</summary>
     public List<int> RecordCounts { get; } = [];
 
-    public int UnansweredMost { get; private set; }
+    public int MaxInFlight { get; private set; }
 
     public Producer<string, string> NewProducer(ProducerOptions<string, string>? options = null) => Client.CreateProducer(options);
 
@@ -82,7 +82,7 @@ internal sealed class FakeProducerBroker : IDisposable
     }
 
     /// <summary>Handles the stalled batches according to the current <see cref="React"/>.</summary>
-    public void GoOn()
+    public void Resume()
     {
         (IActorRef Session, StoreBatch Batch)[] stalled;
         lock (_gate)
@@ -167,11 +167,11 @@ internal sealed class FakeProducerBroker : IDisposable
 
         public Sessions(FakeProducerBroker broker)
         {
-            Receive<DescribeCluster>(describe => Sender.Tell(FakeAnswers.Describe() with
+            Receive<DescribeCluster>(describe => Sender.Tell(FakeResponses.Describe() with
             {
-                Topics = [.. (describe.Topics ?? []).Select(name => FakeAnswers.Topic(name) with
+                Topics = [.. (describe.Topics ?? []).Select(name => FakeResponses.Topic(name) with
                 {
-                    Partitions = [.. Enumerable.Range(0, broker.Partitions).Select(number => FakeAnswers.Topic(name).Partitions[0] with { Number = number })],
+                    Partitions = [.. Enumerable.Range(0, broker.Partitions).Select(number => FakeResponses.Topic(name).Partitions[0] with { Number = number })],
                 })],
             }));
             Receive<OpenProducer>(open => Context.ActorOf(Props.Create(() => new Session(broker))).Tell(
@@ -182,7 +182,7 @@ internal sealed class FakeProducerBroker : IDisposable
     private sealed class Session : ReceiveActor
     {
         private readonly FakeProducerBroker _broker;
-        private readonly HashSet<long> _unanswered = [];
+        private readonly HashSet<long> _inFlight = [];
         private IActorRef _client = ActorRefs.Nobody;
 
         public Session(FakeProducerBroker broker)
@@ -200,11 +200,11 @@ internal sealed class FakeProducerBroker : IDisposable
         {
             lock (_broker._gate)
             {
-                if (_unanswered.Add(store.Number))
+                if (_inFlight.Add(store.Number))
                 {
                     Assert.Equal(BatchError.None, BatchView.Read(store.Batch.Span, int.MaxValue, out var batch));
                     _broker.RecordCounts.Add(batch.RecordCount);
-                    _broker.UnansweredMost = Math.Max(_broker.UnansweredMost, _unanswered.Count);
+                    _broker.MaxInFlight = Math.Max(_broker.MaxInFlight, _inFlight.Count);
                 }
 
                 var reaction = _broker.React(store);
@@ -212,19 +212,19 @@ internal sealed class FakeProducerBroker : IDisposable
                 switch (reaction)
                 {
                     case Reaction.Store:
-                        Answer(store, outcome!);
+                        Reply(store, outcome!);
                         break;
                     case Reaction.StoreAndTimeOut:
-                        Answer(store, new BatchRefused(store.Number, SessionError.TimedOut, ""));
+                        Reply(store, new BatchRefused(store.Number, SessionError.TimedOut, ""));
                         break;
                     case Reaction.NotLeader:
-                        Answer(store, new BatchRefused(store.Number, SessionError.NotLeader, ""));
+                        Reply(store, new BatchRefused(store.Number, SessionError.NotLeader, ""));
                         break;
                     case Reaction.Overloaded:
-                        Answer(store, new BatchRefused(store.Number, SessionError.Overloaded, ""));
+                        Reply(store, new BatchRefused(store.Number, SessionError.Overloaded, ""));
                         break;
                     case Reaction.Invalid:
-                        Answer(store, new BatchRefused(store.Number, SessionError.InvalidBatch, "told to"));
+                        Reply(store, new BatchRefused(store.Number, SessionError.InvalidBatch, "told to"));
                         break;
                     case Reaction.Stall:
                         _broker._stalled.Add((Self, store));
@@ -236,10 +236,10 @@ internal sealed class FakeProducerBroker : IDisposable
             }
         }
 
-        private void Answer(StoreBatch store, ISessionMessage answer)
+        private void Reply(StoreBatch store, ISessionMessage response)
         {
-            _unanswered.Remove(store.Number);
-            _client.Tell(answer);
+            _inFlight.Remove(store.Number);
+            _client.Tell(response);
         }
     }
 }

@@ -9,7 +9,7 @@ public sealed class PartitionQueuePropertyTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(5)]
-    public void Nothing_is_written_twice_or_out_of_order_and_every_batch_is_answered_once(int inFlightMax)
+    public void No_duplicates_or_reordering_and_every_batch_completes_once(int inFlightMax)
     {
         for (var seed = 0; seed < 400; seed++)
         {
@@ -31,7 +31,7 @@ public sealed class PartitionQueuePropertyTests
         private TimeSpan _now;
         private long _producerId = 100;
         private int _added;
-        private bool _isCalm;
+        private bool _areFaultsOff;
 
         private Session Current => _sessions[^1];
 
@@ -42,7 +42,7 @@ public sealed class PartitionQueuePropertyTests
                 Step();
             }
 
-            _isCalm = true;
+            _areFaultsOff = true;
             for (var step = 0; _queue.Count > 0; step++)
             {
                 That(step < 10_000, "it comes to rest");
@@ -65,7 +65,7 @@ public sealed class PartitionQueuePropertyTests
         private void Step()
         {
             var dice = _random.Next(100);
-            if (dice < 20 && !_isCalm)
+            if (dice < 20 && !_areFaultsOff)
             {
                 _queue.Add(new ModelBatch(_added++, _random.Next(1, 4)) { Deadline = _now + TimeSpan.FromSeconds(60) });
             }
@@ -83,15 +83,15 @@ public sealed class PartitionQueuePropertyTests
             }
             else if (dice < 92)
             {
-                Answer();
+                DeliverResponse();
             }
-            else if (!_isCalm)
+            else if (!_areFaultsOff)
             {
-                Trouble(dice);
+                InjectFault(dice);
             }
         }
 
-        private void Trouble(int dice)
+        private void InjectFault(int dice)
         {
             if (dice < 94)
             {
@@ -106,10 +106,10 @@ public sealed class PartitionQueuePropertyTests
             else if (dice < 96)
             {
                 // The session times out a batch that the partition still holds.
-                foreach (var delivery in _mailbox.Where(delivery => delivery is { IsAnswered: false, Session.IsAlive: true }).Take(1))
+                foreach (var delivery in _mailbox.Where(delivery => delivery is { HasResponse: false, Session.IsAlive: true }).Take(1))
                 {
-                    delivery.IsAnswered = true;
-                    delivery.Session.Answers.Enqueue((delivery.Sent.Batch, SessionError.TimedOut));
+                    delivery.HasResponse = true;
+                    delivery.Session.Responses.Enqueue((delivery.Sent.Batch, SessionError.TimedOut));
                 }
             }
             else if (dice < 98)
@@ -143,7 +143,7 @@ public sealed class PartitionQueuePropertyTests
                 return;
             }
 
-            var error = _isCalm ? SessionError.None : _random.Next(40) switch
+            var error = _areFaultsOff ? SessionError.None : _random.Next(40) switch
             {
                 0 or 1 => SessionError.Overloaded,
                 2 => SessionError.InvalidBatch,
@@ -156,7 +156,7 @@ public sealed class PartitionQueuePropertyTests
             }
             else
             {
-                session.Answers.Enqueue((sent.Batch, error));
+                session.Responses.Enqueue((sent.Batch, error));
             }
         }
 
@@ -167,23 +167,23 @@ public sealed class PartitionQueuePropertyTests
                 return;
             }
 
-            var luck = _isCalm ? 9 : _random.Next(10);
+            var luck = _areFaultsOff ? 9 : _random.Next(10);
             var error = luck == 0 ? SessionError.NotLeader : _broker.Append(delivery.Sent);
             error = luck == 1 ? SessionError.NotLeader : error;   // written, and not committed here
-            if (!delivery.IsAnswered)
+            if (!delivery.HasResponse)
             {
-                delivery.Session.Answers.Enqueue((delivery.Sent.Batch, error));
+                delivery.Session.Responses.Enqueue((delivery.Sent.Batch, error));
             }
         }
 
-        private void Answer()
+        private void DeliverResponse()
         {
-            if (!Current.Answers.TryDequeue(out var answer))
+            if (!Current.Responses.TryDequeue(out var response))
             {
                 return;
             }
 
-            var (batch, error) = answer;
+            var (batch, error) = response;
             if (error != SessionError.None)
             {
                 _queue.Refused(batch, error, "", _failed);
@@ -225,7 +225,7 @@ public sealed class PartitionQueuePropertyTests
 
         public Queue<ModelBroker.Sent> OnTheWay { get; } = [];
 
-        public Queue<(ModelBatch, SessionError)> Answers { get; } = [];
+        public Queue<(ModelBatch, SessionError)> Responses { get; } = [];
     }
 
     private sealed class Delivery(Session session, ModelBroker.Sent sent)
@@ -234,6 +234,6 @@ public sealed class PartitionQueuePropertyTests
 
         public ModelBroker.Sent Sent { get; } = sent;
 
-        public bool IsAnswered { get; set; }
+        public bool HasResponse { get; set; }
     }
 }

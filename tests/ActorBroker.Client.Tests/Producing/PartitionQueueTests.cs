@@ -9,7 +9,7 @@ public sealed class PartitionQueueTests
     private readonly List<QueuedBatch> _failed = [];
 
     [Fact]
-    public void Numbers_follow_each_other_by_record_count()
+    public void Sequence_numbers_advance_by_record_count()
     {
         Confirm();
         var batches = Add(3, 2, 4);
@@ -21,7 +21,7 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public void The_first_batch_of_an_identity_goes_alone_and_then_at_most_five()
+    public void First_batch_of_a_producer_id_is_sent_alone_and_then_at_most_five()
     {
         Add([.. Enumerable.Repeat(1, 10)]);
 
@@ -33,7 +33,7 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public void No_more_than_five_lie_between_the_oldest_unanswered_and_the_newest_sent()
+    public void In_flight_window_spans_at_most_five_batches()
     {
         Confirm();
         var batches = Add([.. Enumerable.Repeat(1, 10)]);
@@ -45,7 +45,7 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public void Refused_batches_go_again_with_their_numbers_the_oldest_first_and_alone()
+    public void Rejected_batches_are_retried_with_their_sequences_oldest_first_and_alone()
     {
         Confirm();
         var batches = Add(1, 1, 1);
@@ -66,7 +66,7 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public void After_a_fatal_refusal_those_behind_start_over_with_a_higher_epoch()
+    public void Fatal_error_bumps_the_epoch_for_the_following_batches()
     {
         Confirm();
         var batches = Add(2, 3, 1);
@@ -83,7 +83,7 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public void Where_nothing_numbered_follows_the_numbers_are_given_again()
+    public void Sequence_numbers_are_reused_if_no_later_batch_has_any()
     {
         Confirm();
         var batch = Add(2)[0];
@@ -97,7 +97,7 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public void With_a_batch_that_may_have_been_written_fail_those_behind_that_may_have_been_too()
+    public void Expired_batch_in_doubt_fails_the_following_batches_in_doubt()
     {
         Confirm();
         var batches = Add(1, 1, 1);
@@ -115,7 +115,7 @@ public sealed class PartitionQueueTests
     }
 
     [Fact]
-    public void An_answer_that_comes_after_the_deadline_changes_nothing()
+    public void Response_after_the_deadline_changes_nothing()
     {
         var batch = Add(1)[0];
         SendNext();

@@ -6,10 +6,10 @@ namespace ActorBroker.Client.Tests.Producing;
 public sealed class ProducerActorTests
 {
     [Fact]
-    public async Task Every_record_is_answered_with_where_it_is_and_what_the_sender_said()
+    public async Task Each_record_gets_a_reply_with_its_offset_and_correlation()
     {
         using var broker = new FakeProducerBroker();
-        var (sender, answers) = Asker(broker);
+        var (sender, responses) = Requester(broker);
         var producer = broker.System.ActorOf(ProducerActor.Props<string, string>());
 
         for (var i = 0; i < 100; i++)
@@ -19,7 +19,7 @@ public sealed class ProducerActorTests
 
         for (var i = 0; i < 100; i++)
         {
-            var produced = Assert.IsType<Produced>(await Next(answers));
+            var produced = Assert.IsType<Produced>(await Next(responses));
             Assert.Equal((i, (long)i), (Assert.IsType<int>(produced.Correlation), produced.Metadata.Offset.Value));
         }
     }
@@ -29,7 +29,7 @@ public sealed class ProducerActorTests
     {
         using var broker = new FakeProducerBroker("actor-max-pending = 3, close-timeout = 0s");
         broker.React = _ => Reaction.Stall;
-        var (sender, answers) = Asker(broker);
+        var (sender, responses) = Requester(broker);
         var producer = broker.System.ActorOf(ProducerActor.Props<string, string>());
 
         for (var i = 0; i < 4; i++)
@@ -37,15 +37,15 @@ public sealed class ProducerActorTests
             producer.Tell(new Produce<string, string>(new("t", "k", "v"), i), sender);
         }
 
-        var failed = Assert.IsType<ProduceFailed>(await Next(answers));
+        var failed = Assert.IsType<ProduceFailed>(await Next(responses));
         Assert.Equal((3, SessionError.Overloaded, true), (Assert.IsType<int>(failed.Correlation), failed.Error, failed.IsRetriable));
     }
 
     [Fact]
-    public async Task When_it_stops_what_it_has_taken_is_written_and_answered()
+    public async Task Accepted_records_are_written_and_acknowledged_when_the_actor_stops()
     {
         using var broker = new FakeProducerBroker("linger = 1h");
-        var (sender, answers) = Asker(broker);
+        var (sender, responses) = Requester(broker);
         var producer = broker.System.ActorOf(ProducerActor.Props<string, string>());
         for (var i = 0; i < 10; i++)
         {
@@ -56,36 +56,36 @@ public sealed class ProducerActorTests
 
         for (var i = 0; i < 10; i++)
         {
-            Assert.IsType<Produced>(await Next(answers));
+            Assert.IsType<Produced>(await Next(responses));
         }
     }
 
     [Fact]
-    public async Task A_refusal_is_told_with_its_reason()
+    public async Task Failure_reply_carries_the_error()
     {
         using var broker = new FakeProducerBroker();
         broker.React = _ => Reaction.Invalid;
-        var (sender, answers) = Asker(broker);
+        var (sender, responses) = Requester(broker);
         var producer = broker.System.ActorOf(ProducerActor.Props<string, string>());
 
         producer.Tell(new Produce<string, string>(new("t", "k", "v"), "x"), sender);
         producer.Tell(new Produce<string, string>(new("", "k", "v"), "y"), sender);
 
-        var failures = new[] { Assert.IsType<ProduceFailed>(await Next(answers)), Assert.IsType<ProduceFailed>(await Next(answers)) };
+        var failures = new[] { Assert.IsType<ProduceFailed>(await Next(responses)), Assert.IsType<ProduceFailed>(await Next(responses)) };
         Assert.Equal(SessionError.InvalidBatch, failures.Single(failed => Equals(failed.Correlation, "x")).Error);
         Assert.All(failures, failed => Assert.False(failed.IsRetriable));
     }
 
-    private static Task<object> Next(ChannelReader<object> answers) => answers.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(60));
+    private static Task<object> Next(ChannelReader<object> responses) => responses.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(60));
 
-    private static (IActorRef, ChannelReader<object>) Asker(FakeProducerBroker broker)
+    private static (IActorRef, ChannelReader<object>) Requester(FakeProducerBroker broker)
     {
-        var answers = Channel.CreateUnbounded<object>();
-        return (broker.System.ActorOf(Props.Create(() => new AskerActor(answers.Writer))), answers.Reader);
+        var responses = Channel.CreateUnbounded<object>();
+        return (broker.System.ActorOf(Props.Create(() => new RequesterActor(responses.Writer))), responses.Reader);
     }
 
-    private sealed class AskerActor(ChannelWriter<object> answers) : UntypedActor
+    private sealed class RequesterActor(ChannelWriter<object> responses) : UntypedActor
     {
-        protected override void OnReceive(object message) => answers.TryWrite(message);
+        protected override void OnReceive(object message) => responses.TryWrite(message);
     }
 }

@@ -47,7 +47,7 @@ public sealed class ProducerBufferTests
     }
 
     [Fact]
-    public async Task Sends_wait_while_the_buffer_is_full_and_go_on_in_order()
+    public async Task Sends_wait_while_the_buffer_is_full_and_resume_in_order()
     {
         using var broker = new FakeProducerBroker("buffer-bytes = 4KiB, batch-bytes = 1KiB");
         var isStalled = true;
@@ -57,7 +57,7 @@ public sealed class ProducerBufferTests
         var sent = Enumerable.Range(0, 500).Select(i => producer.SendAsync(new("t", "k", $"{i} {new string('v', 100)}"))).ToArray();
         Assert.All(sent, task => Assert.False(task.IsCompleted));
         Volatile.Write(ref isStalled, false);
-        broker.GoOn();
+        broker.Resume();
         await FakeCluster.Outcome(Task.WhenAll(sent));
 
         Assert.Equal(Enumerable.Range(0, 500), broker.Values().Select(value => int.Parse(value!.Split(' ')[0], System.Globalization.CultureInfo.InvariantCulture)));
@@ -110,7 +110,7 @@ public sealed class ProducerBufferTests
         await Eventually.TrueAsync(
             () =>
             {
-                broker.GoOn();
+                broker.Resume();
                 return first.IsCompleted;
             },
             what: "the first record stored");
@@ -151,7 +151,7 @@ public sealed class ProducerBufferTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Flushing_and_disposing_write_the_first_records_of_a_partition_that_the_engine_has_not_heard_of(bool disposes)
+    public async Task Flush_and_disposal_write_first_records_that_the_engine_was_not_yet_notified_of(bool disposes)
     {
         using var broker = new FakeProducerBroker("batch-bytes = 1KiB", partitions: 2);
         using var partitioner = new PausingPartitioner(pausedPartition: 1);
@@ -170,7 +170,7 @@ public sealed class ProducerBufferTests
     }
 
     [Fact]
-    public async Task What_is_pending_fails_when_the_actor_system_ends()
+    public async Task Pending_sends_fail_when_the_actor_system_terminates()
     {
         var broker = new FakeProducerBroker();
         broker.React = _ => Reaction.Stall;
@@ -191,7 +191,7 @@ public sealed class ProducerBufferTests
     public async Task A_record_that_its_serializer_refuses_fails_alone()
     {
         using var broker = new FakeProducerBroker();
-        await using var producer = broker.Client.CreateProducer(new ProducerOptions<string, string> { ValueSerializer = new Picky() });
+        await using var producer = broker.Client.CreateProducer(new ProducerOptions<string, string> { ValueSerializer = new RejectingSerializer() });
 
         var refused = producer.SendAsync(new("t", "k", "bad"));
         await FakeCluster.Outcome(producer.SendAsync(new("t", "k", "good")));
@@ -200,7 +200,7 @@ public sealed class ProducerBufferTests
         Assert.Equal(["good"], broker.Values());
     }
 
-    private sealed class Picky : ISerializer<string>
+    private sealed class RejectingSerializer : ISerializer<string>
     {
         public void Serialize(string value, System.Buffers.IBufferWriter<byte> to)
         {

@@ -33,9 +33,9 @@ internal sealed class ProducerNode : IAsyncDisposable
         var ends = await Client.Admin.OffsetsAsync([name], OffsetSpec.Latest);
         await using var consumer = Client.CreateConsumer<string?, string?>();
         consumer.Assign([new TopicPartitionStart(name, Start.Earliest) { End = ends[name].Offset }]);
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var read = new List<(string?, string?, long, long)>();
-        await foreach (var record in consumer.WithCancellation(patience.Token))
+        await foreach (var record in consumer.WithCancellation(timeout.Token))
         {
             read.Add((record.Key, record.Value, record.Offset.Value, record.TimestampMs));
         }

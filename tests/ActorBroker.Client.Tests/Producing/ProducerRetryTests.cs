@@ -9,7 +9,7 @@ public sealed class ProducerRetryTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public async Task Whatever_befalls_the_sessions_each_record_is_written_once_and_in_order(int seed)
+    public async Task Each_record_is_written_once_and_in_order_despite_session_faults(int seed)
     {
         using var broker = new FakeProducerBroker("batch-bytes = 1KiB", partitions: 2);
         var random = new Random(seed);
@@ -25,18 +25,18 @@ public sealed class ProducerRetryTests
         await using var producer = broker.NewProducer();
 
         var sent = Enumerable.Range(0, 6000).Select(i => producer.SendAsync(new("t", null, ProducerNode.Name(i)) { Partition = i % 2 })).ToArray();
-        var told = await FakeCluster.Outcome(Task.WhenAll(sent));
+        var results = await FakeCluster.Outcome(Task.WhenAll(sent));
 
         for (var partition = 0; partition < 2; partition++)
         {
             var own = Enumerable.Range(0, 3000).Select(i => (i * 2) + partition).ToArray();
             Assert.Equal(own.Select(ProducerNode.Name), broker.Values(partition));
-            Assert.Equal(Enumerable.Range(0, 3000).Select(i => (long)i), own.Select(i => told[i].Offset.Value));
+            Assert.Equal(Enumerable.Range(0, 3000).Select(i => (long)i), own.Select(i => results[i].Offset.Value));
         }
     }
 
     [Fact]
-    public async Task A_batch_that_the_broker_will_never_take_fails_alone()
+    public async Task Invalid_batch_fails_alone()
     {
         using var broker = new FakeProducerBroker("batch-bytes = 1KiB");
         var count = 0;
@@ -69,7 +69,7 @@ public sealed class ProducerRetryTests
     }
 
     [Fact]
-    public async Task No_more_is_under_way_than_the_session_gives_credit_for()
+    public async Task Batches_in_flight_never_exceed_the_session_credit()
     {
         using var broker = new FakeProducerBroker("batch-bytes = 1KiB", partitions: 8);
         broker.Credit = (1 << 20, 2);
@@ -77,12 +77,12 @@ public sealed class ProducerRetryTests
 
         await FakeCluster.Outcome(Task.WhenAll(Enumerable.Range(0, 4000).Select(i => producer.SendAsync(new("t", null, "v") { Partition = i % 8 }))));
 
-        Assert.InRange(broker.UnansweredMost, 1, 2);
+        Assert.InRange(broker.MaxInFlight, 1, 2);
         Assert.Equal(4000, Enumerable.Range(0, 8).Sum(partition => broker.Values(partition).Count));
     }
 
     [Fact]
-    public async Task One_record_and_one_attempt_are_no_plural()
+    public async Task Error_message_uses_the_singular_for_one_record_and_one_attempt()
     {
         using var broker = new FakeProducerBroker();
         broker.React = _ => Reaction.Invalid;

@@ -7,7 +7,7 @@ namespace ActorBroker.Client.Tests.Producing;
 public sealed class ProducerTests
 {
     [Fact]
-    public async Task Records_are_in_the_log_in_the_order_of_the_calls_and_their_offsets_are_told()
+    public async Task Records_are_written_in_call_order_and_their_offsets_are_returned()
     {
         await using var node = await ProducerNode.StartAsync();
         await node.Client.Admin.CreateTopicAsync(new NewTopic("orders", 1));
@@ -19,13 +19,13 @@ public sealed class ProducerTests
             sent.Add(producer.SendAsync(new("orders", "key", ProducerNode.Name(i))));
         }
 
-        var told = await Outcome(Task.WhenAll(sent));
+        var results = await Outcome(Task.WhenAll(sent));
 
-        Assert.Equal(Enumerable.Range(0, 5000).Select(i => (long)i), told.Select(metadata => metadata.Offset.Value));
-        Assert.All(told, metadata => Assert.Equal(new TopicPartition("orders", 0), metadata.TopicPartition));
+        Assert.Equal(Enumerable.Range(0, 5000).Select(i => (long)i), results.Select(metadata => metadata.Offset.Value));
+        Assert.All(results, metadata => Assert.Equal(new TopicPartition("orders", 0), metadata.TopicPartition));
         var read = await node.ReadAsync("orders");
         Assert.Equal(Enumerable.Range(0, 5000).Select(ProducerNode.Name), read.Select(record => record.Value));
-        Assert.Equal(read.Select(record => record.Timestamp), told.Select(metadata => metadata.TimestampMs));
+        Assert.Equal(read.Select(record => record.Timestamp), results.Select(metadata => metadata.TimestampMs));
     }
 
     [Theory]
@@ -52,13 +52,13 @@ public sealed class ProducerTests
         await using var producer = node.Client.CreateProducer<string, string>();
         var time = DateTimeOffset.FromUnixTimeMilliseconds(1_600_000_000_123);
 
-        var told = await Outcome(producer.SendAsync(new("t", "foobar", null) { Timestamp = time, Headers = [new RecordHeader("trace", [1])] }));
+        var results = await Outcome(producer.SendAsync(new("t", "foobar", null) { Timestamp = time, Headers = [new RecordHeader("trace", [1])] }));
         var elsewhere = await Outcome(producer.SendAsync(new("t", "foobar", "v") { Partition = 3 }));
 
-        Assert.Equal((-790332482 & int.MaxValue) % 5, told.TopicPartition.Partition);
-        Assert.Equal(time, told.Timestamp);
+        Assert.Equal((-790332482 & int.MaxValue) % 5, results.TopicPartition.Partition);
+        Assert.Equal(time, results.Timestamp);
         Assert.Equal(3, elsewhere.TopicPartition.Partition);
-        var record = Assert.Single(await node.ReadAsync("t", told.TopicPartition.Partition));
+        var record = Assert.Single(await node.ReadAsync("t", results.TopicPartition.Partition));
         Assert.Equal(("foobar", null, 0L, 1_600_000_000_123), record);
     }
 

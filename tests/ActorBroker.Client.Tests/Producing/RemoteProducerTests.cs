@@ -7,7 +7,7 @@ namespace ActorBroker.Client.Tests.Producing;
 public sealed class RemoteProducerTests
 {
     [Fact]
-    public async Task Records_under_way_while_the_node_restarts_are_written_once_and_in_order()
+    public async Task Records_in_flight_during_a_node_restart_are_written_once_and_in_order()
     {
         var folder = Path.Combine(Path.GetTempPath(), $"actorbroker-tests-{Guid.NewGuid():N}");
         var options = new BrokerNodeOptions { DataFolder = folder, KafkaPort = FreePorts.Take() };
@@ -24,8 +24,8 @@ public sealed class RemoteProducerTests
             await FakeCluster.Outcome(stopped);
             node = await BrokerNode.StartAsync(options);
 
-            var told = await FakeCluster.Outcome(Task.WhenAll(sent));
-            Assert.Equal(Enumerable.Range(0, 6000).Select(i => (long)i), told.Select(metadata => metadata.Offset.Value));
+            var results = await FakeCluster.Outcome(Task.WhenAll(sent));
+            Assert.Equal(Enumerable.Range(0, 6000).Select(i => (long)i), results.Select(metadata => metadata.Offset.Value));
         }
 
         await FakeCluster.Outcome(system.Terminate());

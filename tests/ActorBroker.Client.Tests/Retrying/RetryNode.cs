@@ -11,7 +11,7 @@ public sealed class SharesRetryNode : ICollectionFixture<RetryNode>;
 /// <summary>One node and client shared by the retry tests. Each test uses one name for its topic and its group.</summary>
 public sealed class RetryNode : IAsyncLifetime
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     public BrokerNode Node { get; private set; } = null!;
 
@@ -39,11 +39,11 @@ public sealed class RetryNode : IAsyncLifetime
         await Task.WhenAll(values.Select(value => producer.SendAsync(new(topic, value[..1], value) { Headers = [new("trace", [7])] })));
     }
 
-    public async Task<long?> PositionAsync(string name) =>
+    public async Task<long?> CommittedOffsetAsync(string name) =>
         (await Client.Admin.GroupOffsetsAsync(name)).GetValueOrDefault(new TopicPartition(name, 0))?.Offset.Value;
 
-    public Task UntilPositionAsync(string name, long position) => Eventually.GetAsync(() => PositionAsync(name), found => found == position);
+    public Task UntilCommittedAsync(string name, long position) => Eventually.GetAsync(() => CommittedOffsetAsync(name), found => found == position);
 
-    public Task<List<DeadLetter>> LettersAsync(string name, int count) =>
+    public Task<List<DeadLetter>> DeadLettersAsync(string name, int count) =>
         Eventually.GetAsync(() => Client.Admin.ReadDeadLettersAsync($"{name}.dead-letters").ToListAsync().AsTask(), letters => letters.Count >= count);
 }

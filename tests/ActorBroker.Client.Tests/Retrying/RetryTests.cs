@@ -10,7 +10,7 @@ namespace ActorBroker.Client.Tests.Retrying;
 public sealed class RetryTests(RetryNode node)
 {
     [Fact]
-    public async Task A_record_comes_again_for_each_delay_then_is_a_dead_letter_and_can_be_replayed()
+    public async Task Record_is_retried_after_each_delay_then_dead_lettered_and_can_be_replayed()
     {
         await node.WriteAsync("billing", ["a1", "a2"], partitions: 1);
         await using var consumer = Subscribed("billing", RetrySettings.After("1ms,2ms,3ms"));
@@ -28,7 +28,7 @@ public sealed class RetryTests(RetryNode node)
         await consumer.CommitAsync();
 
         Assert.Equal(["a1/0 from billing-0@0", "a1/1 from billing-0@0", "a1/2 from billing-0@0", "a1/3 from billing-0@0", "a2/0 from billing-0@1"], seen.Order());
-        var letter = Assert.Single(await node.LettersAsync("billing", 1));
+        var letter = Assert.Single(await node.DeadLettersAsync("billing", 1));
         Assert.Equal(("no stock 3", "System.IO.InvalidDataException: no stock 3", "billing", 4), (letter.Reason, letter.Exception, letter.Group, letter.Attempts));
         Assert.Equal((new RecordOrigin(new("billing", 0), Offset.Zero), written, "trace"), (letter.Source, letter.TimestampMs, Assert.Single(letter.Headers).Key));
 
@@ -40,7 +40,7 @@ public sealed class RetryTests(RetryNode node)
     }
 
     [Fact]
-    public async Task No_commit_passes_a_record_whose_hand_back_is_not_stored()
+    public async Task Commit_never_passes_a_record_whose_retry_is_not_stored()
     {
         await node.WriteAsync("held", ["a1", "a2"]);
         await using var consumer = Subscribed("held", RetrySettings.After("1h"));
@@ -60,12 +60,12 @@ public sealed class RetryTests(RetryNode node)
         Assert.True(await records.MoveNextAsync());
         var second = records.Current;
         await consumer.CommitAsync();
-        Assert.Equal(("a2", 2), (second.Value, await node.PositionAsync("held")));
+        Assert.Equal(("a2", 2), (second.Value, await node.CommittedOffsetAsync("held")));
         Assert.Contains("counts as processed", Assert.Throws<InvalidOperationException>(() => second.Nack()).Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task What_cannot_be_read_and_what_is_rejected_is_a_dead_letter_at_once()
+    public async Task Unreadable_and_rejected_records_are_dead_lettered_at_once()
     {
         await node.WriteAsync("poison", ["{no json", "7"]);
         await using var consumer = node.Client.CreateConsumer<string, int>(new()
@@ -81,14 +81,14 @@ public sealed class RetryTests(RetryNode node)
         records.Current.Reject($"{records.Current.Value} is odd");
         await consumer.CommitAsync();
 
-        var letters = await node.LettersAsync("poison", 2);
+        var letters = await node.DeadLettersAsync("poison", 2);
         Assert.Equal(["{no json", "7"], letters.Select(letter => Encoding.UTF8.GetString(letter.Value!)));
         Assert.StartsWith("the value cannot be read", letters[0].Reason, StringComparison.Ordinal);
         Assert.Equal(("7 is odd", 1), (letters[1].Reason, letters[1].Attempts));
     }
 
     [Fact]
-    public async Task A_consumer_that_begins_at_the_end_still_gets_what_was_handed_back_before()
+    public async Task Consumer_that_starts_at_latest_still_gets_earlier_retries()
     {
         await node.Client.Admin.SetRetriesAsync("late", RetrySettings.After("1ms"));
         await node.WriteAsync("late", ["a1"]);
@@ -103,7 +103,7 @@ public sealed class RetryTests(RetryNode node)
     }
 
     [Fact]
-    public async Task The_topics_fit_what_the_group_reads_and_other_settings_replace_theirs()
+    public async Task Retry_topics_fit_the_source_topics_and_new_settings_replace_old_ones()
     {
         var admin = node.Client.Admin;
         await admin.CreateTopicAsync(new NewTopic("large", 3, Configs: new Dictionary<string, string> { ["max.message.bytes"] = "2000000", ["retention.ms"] = "-1" }));
@@ -134,7 +134,7 @@ public sealed class RetryTests(RetryNode node)
     }
 
     [Fact]
-    public async Task An_actor_hands_back_with_a_message()
+    public async Task Actor_requests_a_retry_with_Nack()
     {
         await node.WriteAsync("actor", ["a1"]);
         var inbox = Inbox.Create(node.System);
@@ -148,14 +148,14 @@ public sealed class RetryTests(RetryNode node)
 
         foreach (var retries in new[] { 0, 1 })
         {
-            var delivered = Assert.IsType<Delivered<string, string>>(await inbox.ReceiveAsync(RetryNode.Patience));
+            var delivered = Assert.IsType<Delivered<string, string>>(await inbox.ReceiveAsync(RetryNode.TimeLimit));
             Assert.Equal(retries, delivered.Record.Retries);
             consumer.Tell(new Nack(delivered.DeliveryId, "no stock"));
         }
 
-        Assert.Equal("no stock", Assert.Single(await node.LettersAsync("actor", 1)).Reason);
-        await node.UntilPositionAsync("actor", 1);
-        await consumer.GracefulStop(RetryNode.Patience);
+        Assert.Equal("no stock", Assert.Single(await node.DeadLettersAsync("actor", 1)).Reason);
+        await node.UntilCommittedAsync("actor", 1);
+        await consumer.GracefulStop(RetryNode.TimeLimit);
     }
 
     [Fact]
@@ -180,7 +180,7 @@ public sealed class RetryTests(RetryNode node)
     }
 
     private static IAsyncEnumerator<ConsumeResult<string, T>> Records<T>(Consumer<string, T> consumer) =>
-        consumer.GetAsyncEnumerator(new CancellationTokenSource(RetryNode.Patience).Token);
+        consumer.GetAsyncEnumerator(new CancellationTokenSource(RetryNode.TimeLimit).Token);
 
     private Consumer<string, string> Subscribed(string name, RetrySettings? retry)
     {

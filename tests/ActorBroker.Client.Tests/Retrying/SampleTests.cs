@@ -20,7 +20,7 @@ public sealed class SampleTests(RetryNode node)
         await node.WriteAsync(way, ["figs", "unicorns", "apples"]);
         ConcurrentDictionary<string, List<DateTimeOffset>> attempts = [];
         TimeSpan[] delays = [TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(40), TimeSpan.FromMilliseconds(200)];
-        var billing = new Billing(node.Node.Bootstrap, way, way, delays, Book);
+        var billing = new Billing(node.Node.Bootstrap, way, way, delays, Charge);
         if (way == "broker") await node.Client.Admin.SetRetriesAsync(way, RetrySettings.After(delays));
         using var end = new CancellationTokenSource();
 
@@ -30,7 +30,7 @@ public sealed class SampleTests(RetryNode node)
             "by-hand" => new ConfluentByHand(billing, TimeProvider.System).RunAsync(end.Token),
             _ => ConfluentWithBroker.RunAsync(billing, end.Token),
         });
-        await Eventually.TrueAsync(() => run.IsCompleted || (CountOf("unicorns") >= 4 && CountOf("figs") >= 3), RetryNode.Patience);
+        await Eventually.TrueAsync(() => run.IsCompleted || (CountOf("unicorns") >= 4 && CountOf("figs") >= 3), RetryNode.TimeLimit);
         if (run.IsCompleted) await run;
         var letter = await Eventually.GetAsync(() => node.Client.Admin.FindDeadLetterAsync(deadLetters, default), found => found is not null);
         await end.CancelAsync();
@@ -42,7 +42,7 @@ public sealed class SampleTests(RetryNode node)
 
         int CountOf(string order) => attempts.GetValueOrDefault(order)?.Count ?? 0;
 
-        void Book(string order)
+        void Charge(string order)
         {
             attempts.GetOrAdd(order, _ => []).Add(DateTimeOffset.UtcNow);
             if (order == "unicorns" || (order == "figs" && CountOf(order) < 3)) throw new InvalidOperationException($"no {order}");

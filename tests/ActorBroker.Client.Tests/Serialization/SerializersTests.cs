@@ -56,7 +56,7 @@ public sealed class SerializersTests
     }
 
     [Fact]
-    public void What_is_not_such_a_value_is_refused_by_name()
+    public void Invalid_bytes_are_rejected_with_the_reason()
     {
         Assert.Contains("4 bytes, this has 3", Refusal(Deserializers.Int32, new byte[3]), StringComparison.Ordinal);
         Assert.Contains("8 bytes, this has 9", Refusal(Deserializers.Int64, new byte[9]), StringComparison.Ordinal);

@@ -20,7 +20,7 @@ public sealed class ShareConsumerTests(RetryNode node) : IClassFixture<RetryNode
         var options = await CreateAsync("loop", ["a", "b", "c"]);
         await using (var consumer = node.Client.CreateShareConsumer(options))
         {
-            Assert.Equal("b", (await consumer.ElementAtAsync(1).AsTask().WaitAsync(RetryNode.Patience)).Value);
+            Assert.Equal("b", (await consumer.ElementAtAsync(1).AsTask().WaitAsync(RetryNode.TimeLimit)).Value);
             var group = await Admin.DescribeGroupAsync("loop");
             Assert.Equal(("share", new TopicPartition("loop", 0)), (group.ProtocolType, group.Members[0].Partitions[0]));
         }
@@ -48,7 +48,7 @@ public sealed class ShareConsumerTests(RetryNode node) : IClassFixture<RetryNode
             workers: 8);
         await UntilDoneAsync("keys");
         await consumer.DrainAsync();
-        await processing.WaitAsync(RetryNode.Patience);
+        await processing.WaitAsync(RetryNode.TimeLimit);
 
         Assert.Equal(values.OrderBy(value => value[0]), done.OrderBy(value => value[0]));
     }
@@ -132,14 +132,14 @@ public sealed class ShareConsumerTests(RetryNode node) : IClassFixture<RetryNode
     }
 
     [Fact]
-    public async Task A_consumer_is_told_that_its_group_may_be_a_share_group()
+    public async Task Consumer_error_suggests_that_the_group_may_be_a_share_group()
     {
         await CreateAsync("queue", ["a"]);
         await Admin.AlterShareGroupOffsetsAsync("queue", new Dictionary<TopicPartition, Offset> { [new("queue", 0)] = Offset.Zero });
         await using var consumer = node.Client.CreateConsumer<string, string>(new() { GroupId = "queue" });
         consumer.Subscribe("queue");
 
-        var refused = await Assert.ThrowsAsync<GroupException>(() => consumer.FirstAsync().AsTask().WaitAsync(RetryNode.Patience));
+        var refused = await Assert.ThrowsAsync<GroupException>(() => consumer.FirstAsync().AsTask().WaitAsync(RetryNode.TimeLimit));
 
         Assert.Contains("share group", refused.Message);
     }
@@ -162,7 +162,7 @@ public sealed class ShareConsumerTests(RetryNode node) : IClassFixture<RetryNode
         Assert.Equal((new Offset(1), 5), (await Admin.ShareGroupOffsetsAsync("poison"))[new("poison", 0)]);
         await using var survivor = node.Client.CreateShareConsumer(options);
         var rest = survivor.Take(5).Select(job => job.Value).ToArrayAsync();
-        Assert.Equal(["a", "b", "c", "d", "e"], await rest.AsTask().WaitAsync(RetryNode.Patience));
+        Assert.Equal(["a", "b", "c", "d", "e"], await rest.AsTask().WaitAsync(RetryNode.TimeLimit));
     }
 
     [Fact]
@@ -179,7 +179,7 @@ public sealed class ShareConsumerTests(RetryNode node) : IClassFixture<RetryNode
     }
 
     private static async Task<ShareRecord<string, string>> NextAsync(ShareConsumer<string, string> consumer) =>
-        (await consumer.ReceiveAsync().AsTask().WaitAsync(RetryNode.Patience))!;
+        (await consumer.ReceiveAsync().AsTask().WaitAsync(RetryNode.TimeLimit))!;
 
     private Task UntilDoneAsync(string name) =>
         Eventually.TrueAsync(async () => (await Admin.ShareGroupOffsetsAsync(name)).Values.Any(offset => offset.Lag == 0));

@@ -7,10 +7,10 @@ namespace ActorBroker.Client.Tests.Support;
 /// <summary>Actor systems with the client's settings.</summary>
 internal static class Applications
 {
-    /// <summary>Creates a system whose broker is a local actor at <see cref="FakeAnswers.Here"/>. All other addresses are unreachable.</summary>
+    /// <summary>Creates a system whose broker is a local actor at <see cref="FakeResponses.Here"/>. All other addresses are unreachable.</summary>
     public static ActorSystem WithFakeBroker(Config config) => ActorSystem.Create("world", BootstrapSetup.Create().WithConfig(config).And(new ClientSetup
     {
-        WayTo = (system, address) => system.ActorSelection(address == FakeAnswers.Here ? "/user/broker/sessions" : "/user/nobody"),
+        RouteTo = (system, address) => system.ActorSelection(address == FakeResponses.Here ? "/user/broker/sessions" : "/user/nobody"),
     }));
 
     /// <summary>Creates a system that reaches brokers over TCP.</summary>

@@ -9,7 +9,7 @@ namespace ActorBroker.Client.Tests.Support;
 internal sealed class FakeCluster : IDisposable
 {
     private static readonly TimeSpan OutcomeMax = TimeSpan.FromSeconds(60);
-    private readonly ConcurrentQueue<ISessionRequest> _got = new();
+    private readonly ConcurrentQueue<ISessionRequest> _received = new();
 
     /// <param name="settings">HOCON, below actorbroker.client.</param>
     public FakeCluster(string settings = "")
@@ -18,7 +18,7 @@ internal sealed class FakeCluster : IDisposable
             akka.loglevel = OFF
             akka.stdout-loglevel = OFF
             actorbroker.client {
-              contact-points = ["{{FakeAnswers.Here}}"]
+              contact-points = ["{{FakeResponses.Here}}"]
               metadata-backoff-min = 5ms
               metadata-backoff-max = 20ms
               {{settings}}
@@ -34,9 +34,9 @@ internal sealed class FakeCluster : IDisposable
     public BrokerClient Client { get; }
 
     /// <summary>The node's response to a request; null for none. Called in its actor.</summary>
-    public Func<ISessionRequest, ISessionReply?> Answer { get; set; } = request => request is DescribeCluster describe ? FakeAnswers.Describe(describe.Topics ?? []) : null;
+    public Func<ISessionRequest, ISessionReply?> Response { get; set; } = request => request is DescribeCluster describe ? FakeResponses.Describe(describe.Topics ?? []) : null;
 
-    public IReadOnlyList<ISessionRequest> Got => [.. _got];
+    public IReadOnlyList<ISessionRequest> Received => [.. _received];
 
     public static Task<T> Outcome<T>(Task<T> task) => task.WaitAsync(OutcomeMax);
 
@@ -55,8 +55,8 @@ internal sealed class FakeCluster : IDisposable
     {
         public FakeSessions(FakeCluster cluster) => Receive<ISessionRequest>(request =>
         {
-            cluster._got.Enqueue(request);
-            if (cluster.Answer(request) is { } reply)
+            cluster._received.Enqueue(request);
+            if (cluster.Response(request) is { } reply)
             {
                 Sender.Tell(reply);
             }

@@ -13,7 +13,7 @@ namespace ActorBroker.Client.Tests.Support;
 internal sealed class FakeNetwork : IBrokerNetwork
 {
     /// <summary>The response of the broker at a port; null for none. Throwing an <see cref="IOException"/> closes the connection.</summary>
-    public Func<int, IRequest, IResponse?> Answer { get; set; } = (_, _) => null;
+    public Func<int, IRequest, IResponse?> Response { get; set; } = (_, _) => null;
 
     /// <summary>Ports that refuse connections.</summary>
     public HashSet<int> Gone { get; } = [];
@@ -27,12 +27,12 @@ internal sealed class FakeNetwork : IBrokerNetwork
     public HashSet<ApiKey> Lost { get; } = [];
 
     /// <summary>The received requests, except ApiVersions.</summary>
-    public ConcurrentQueue<(int Port, IRequest Request)> Got { get; } = [];
+    public ConcurrentQueue<(int Port, IRequest Request)> Received { get; } = [];
 
     public Task<IBrokerSocket> ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) =>
         Gone.Contains(address.Port) ? throw new IOException("connection refused") : Task.FromResult<IBrokerSocket>(new FakeSocket(this, address.Port));
 
-    private IResponse? Say(int port, IRequest request)
+    private IResponse? Handle(int port, IRequest request)
     {
         if (request is ApiVersionsRequest)
         {
@@ -43,13 +43,13 @@ internal sealed class FakeNetwork : IBrokerNetwork
             };
         }
 
-        Got.Enqueue((port, request));
-        return Answer(port, request);
+        Received.Enqueue((port, request));
+        return Response(port, request);
     }
 
     private sealed class FakeSocket(FakeNetwork network, int port) : IBrokerSocket
     {
-        private readonly Channel<byte[]> _answers = Channel.CreateUnbounded<byte[]>();
+        private readonly Channel<byte[]> _responses = Channel.CreateUnbounded<byte[]>();
         private byte[] _sent = [];
         private ReadOnlyMemory<byte> _rest;
 
@@ -63,17 +63,17 @@ internal sealed class FakeNetwork : IBrokerNetwork
                 var request = RequestDecoder.Decode(header, ref reader)!;
                 if (network.Starting.Contains(port) && request is not ApiVersionsRequest)
                 {
-                    _answers.Writer.TryWrite([]);
+                    _responses.Writer.TryWrite([]);
                 }
-                else if (network.Say(port, request) is var response && network.Lost.Remove(header.Key))
+                else if (network.Handle(port, request) is var response && network.Lost.Remove(header.Key))
                 {
-                    _answers.Writer.TryWrite([]);
+                    _responses.Writer.TryWrite([]);
                 }
                 else if (response is not null)
                 {
                     using var writer = new WireWriter();
                     ResponseEncoder.Encode(writer, header.Key, header.Version, header.CorrelationId, response);
-                    _answers.Writer.TryWrite(writer.ToArray());
+                    _responses.Writer.TryWrite(writer.ToArray());
                 }
 
                 _sent = _sent[(FrameReader.LengthBytes + length)..];
@@ -86,7 +86,7 @@ internal sealed class FakeNetwork : IBrokerNetwork
         {
             if (_rest.IsEmpty)
             {
-                _rest = await _answers.Reader.WaitToReadAsync() && _answers.Reader.TryRead(out var answer) ? answer : throw new IOException("it is closed");
+                _rest = await _responses.Reader.WaitToReadAsync() && _responses.Reader.TryRead(out var response) ? response : throw new IOException("it is closed");
             }
 
             var count = Math.Min(buffer.Length, _rest.Length);
@@ -95,6 +95,6 @@ internal sealed class FakeNetwork : IBrokerNetwork
             return count;
         }
 
-        public void Dispose() => _answers.Writer.TryComplete();
+        public void Dispose() => _responses.Writer.TryComplete();
     }
 }

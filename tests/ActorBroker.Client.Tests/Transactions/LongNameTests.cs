@@ -22,7 +22,7 @@ public sealed class LongNameTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task So_does_a_groups_name(bool isOld)
+    public async Task Group_id_that_is_too_long_fails_at_once_with_the_broker_message(bool isOld)
     {
         await using var node = await StartAsync(isOld, ("t", 1));
         await using var consumer = node.Member(TooLong);

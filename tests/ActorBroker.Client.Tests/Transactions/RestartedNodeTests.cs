@@ -10,7 +10,7 @@ namespace ActorBroker.Client.Tests.Transactions;
 public sealed class RestartedNodeTests
 {
     [Fact]
-    public async Task An_open_transaction_is_aborted_after_a_restart_though_nobody_asks_for_it()
+    public async Task Abandoned_transaction_is_aborted_after_a_node_restart()
     {
         var folder = Path.Combine(Path.GetTempPath(), $"actorbroker-tests-{Guid.NewGuid():N}");
         var options = new BrokerNodeOptions { DataFolder = folder };

@@ -19,7 +19,7 @@ internal sealed class TransactionNode : IAsyncDisposable
         Client = BrokerClient.Get(_system);
     }
 
-    public MeddlingNetwork Network { get; } = new();
+    public InterceptingNetwork Network { get; } = new();
 
     public BrokerClient Client { get; }
 
@@ -36,7 +36,7 @@ internal sealed class TransactionNode : IAsyncDisposable
         }));
         if (isOld)
         {
-            node.Network.Meddle = (request, response) => MeddlingNetwork.WithOldGroups(request, MeddlingNetwork.WithOldTransactions(request, response));
+            node.Network.Intercept = (request, response) => InterceptingNetwork.WithOldGroups(request, InterceptingNetwork.WithOldTransactions(request, response));
         }
 
         foreach (var (topic, partitions) in topics)
@@ -65,9 +65,9 @@ internal sealed class TransactionNode : IAsyncDisposable
         var ends = await Outcome(Client.Admin.OffsetsAsync(partitions, OffsetSpec.Latest with { IsolationLevel = level }));
         await using var consumer = Client.CreateConsumer(new ConsumerOptions<string, string> { IsolationLevel = level });
         consumer.Assign(partitions.Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset }));
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var read = new List<(int Partition, string Value)>();
-        await foreach (var record in consumer.WithCancellation(patience.Token))
+        await foreach (var record in consumer.WithCancellation(timeout.Token))
         {
             read.Add((record.Partition, record.Value));
         }
@@ -75,7 +75,7 @@ internal sealed class TransactionNode : IAsyncDisposable
         return [.. read.OrderBy(each => each.Partition).Select(each => each.Value)];
     }
 
-    public async Task<long?> PositionAsync(string topic, string group = "g") =>
+    public async Task<long?> CommittedOffsetAsync(string topic, string group = "g") =>
         (await Outcome(Client.Admin.GroupOffsetsAsync(group))).TryGetValue(new TopicPartition(topic, 0), out var committed) ? committed.Offset.Value : null;
 
     public async ValueTask DisposeAsync()

@@ -33,8 +33,8 @@ public sealed class TransactionTests
         string[] committed = ["1", "2", "4", "5", "7", "8", "10", "11"];
         var read = await node.ReadAsync("t");
         Assert.Equal([.. committed, .. committed, .. committed], read);
-        Assert.Equal(isOld, node.Network.Asked.Any(asked => asked.Request is AddPartitionsToTxnRequest));
-        Assert.All(node.Network.Asked.Where(asked => asked.Request is EndTxnRequest), asked => Assert.Equal(isOld ? 4 : 5, asked.Version));
+        Assert.Equal(isOld, node.Network.Requests.Any(sent => sent.Request is AddPartitionsToTxnRequest));
+        Assert.All(node.Network.Requests.Where(sent => sent.Request is EndTxnRequest), sent => Assert.Equal(isOld ? 4 : 5, sent.Version));
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class TransactionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_newer_producer_shuts_the_older_one_out(bool isOld)
+    public async Task Newer_producer_fences_the_older_one(bool isOld)
     {
         await using var node = await StartAsync(isOld, ("t", 1));
         await using var older = node.Producer();
@@ -121,7 +121,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public async Task A_producer_whose_id_its_coordinator_does_not_know_takes_nobodys_place()
+    public async Task Producer_unknown_to_its_coordinator_does_not_fence_its_successor()
     {
         await using var node = await StartAsync(topics: ("t", 1));
         await using var older = node.Producer();
@@ -129,7 +129,7 @@ public sealed class TransactionTests
         var transaction = await Outcome(older.BeginTransactionAsync());
         await Outcome(older.SendAsync(new("t", "k", "older")));
         await using var present = await Outcome(newer.BeginTransactionAsync());
-        node.Network.Meddle = (_, response) => response is EndTxnResponse { ErrorCode: not 0 } ? new EndTxnResponse { ErrorCode = (short)ErrorCode.InvalidProducerIdMapping } : response;
+        node.Network.Intercept = (_, response) => response is EndTxnResponse { ErrorCode: not 0 } ? new EndTxnResponse { ErrorCode = (short)ErrorCode.InvalidProducerIdMapping } : response;
 
         var error = await Assert.ThrowsAsync<TransactionException>(() => Outcome(transaction.CommitAsync()));
         Assert.Equal(SessionError.UnknownTransactionalId, error.Error);
@@ -166,7 +166,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public async Task A_record_that_no_serializer_takes_fails_the_transaction_as_well()
+    public async Task Record_that_fails_before_it_is_buffered_fails_the_transaction()
     {
         await using var node = await StartAsync(topics: ("t", 1));
         await using var producer = node.Client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = Id, Partitioner = new Refusing() });
@@ -181,13 +181,13 @@ public sealed class TransactionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_lost_answer_leaves_nobody_in_doubt(bool isOld)
+    public async Task Lost_responses_are_retried_to_a_definite_outcome(bool isOld)
     {
         await using var node = await StartAsync(isOld, ("t", 1));
         var lost = new HashSet<ApiKey>();
-        node.Network.Meddle = (request, response) =>
+        node.Network.Intercept = (request, response) =>
             request.Api is ApiKey.EndTxn or ApiKey.InitProducerId or ApiKey.AddPartitionsToTxn or ApiKey.Produce && lost.Add(request.Api) ? null
-            : isOld ? MeddlingNetwork.WithOldTransactions(request, response)
+            : isOld ? InterceptingNetwork.WithOldTransactions(request, response)
             : response;
         await using var producer = node.Producer();
 
@@ -204,18 +204,18 @@ public sealed class TransactionTests
 
     /// <summary>BrokerUnavailableException would make the caller repeat the transaction.</summary>
     [Fact]
-    public async Task A_commit_after_which_no_broker_answers_is_in_doubt_until_one_does()
+    public async Task Commit_is_in_doubt_until_a_broker_responds()
     {
         await using var node = await StartAsync(topics: ("t", 1));
         await using var producer = node.Client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = Id, DeliveryTimeout = TimeSpan.FromSeconds(5) });
         await using var transaction = await Outcome(producer.BeginTransactionAsync());
         await Outcome(producer.SendAsync(new("t", "k", "v")));
         node.Network.DeadHost = "127.0.0.1";
-        node.Network.Meddle = (_, _) => null;
+        node.Network.Intercept = (_, _) => null;
 
         await Assert.ThrowsAsync<BrokerTimeoutException>(() => Outcome(transaction.CommitAsync()));
 
-        node.Network.Meddle = (_, response) => response;
+        node.Network.Intercept = (_, response) => response;
         node.Network.DeadHost = null;
         await Outcome(transaction.CommitAsync());
         Assert.Equal(["v"], await node.ReadAsync("t"));
@@ -226,14 +226,14 @@ public sealed class TransactionTests
     [InlineData(ErrorCode.InvalidTxnState)]
     [InlineData(ErrorCode.InvalidProducerIdMapping)]
     [InlineData(ErrorCode.ProducerFenced)]
-    public async Task A_commit_that_is_refused_after_a_lost_answer_is_not_called_aborted(ErrorCode refusal)
+    public async Task Commit_refused_after_a_lost_response_is_not_reported_as_aborted(ErrorCode refusal)
     {
         await using var node = await StartAsync(topics: ("t", 1));
         await using var producer = node.Producer();
         await using var transaction = await Outcome(producer.BeginTransactionAsync());
         await Outcome(producer.SendAsync(new("t", "k", "v")));
-        var asked = 0;
-        node.Network.Meddle = (_, response) => response is not EndTxnResponse ? response : ++asked == 1 ? null : new EndTxnResponse { ErrorCode = (short)refusal };
+        var sent = 0;
+        node.Network.Intercept = (_, response) => response is not EndTxnResponse ? response : ++sent == 1 ? null : new EndTxnResponse { ErrorCode = (short)refusal };
 
         var error = await Assert.ThrowsAsync<ProducerFencedException>(() => Outcome(transaction.CommitAsync()));
 
@@ -242,7 +242,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public async Task A_transaction_that_takes_too_long_is_aborted_and_its_producer_is_told_so()
+    public async Task Timed_out_transaction_is_aborted_and_its_producer_is_fenced()
     {
         var clock = new ManualWallClock();
         await using var node = await StartOnAsync(clock, isOld: false, ("t", 1));

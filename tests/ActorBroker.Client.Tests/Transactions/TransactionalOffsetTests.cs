@@ -13,7 +13,7 @@ public sealed class TransactionalOffsetTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Positions_count_with_the_transaction_or_not_at_all(bool isOld)
+    public async Task Offsets_are_committed_with_the_transaction_or_not_at_all(bool isOld)
     {
         await using var node = await StartAsync(isOld, ("in", 1));
         await using var producer = node.Producer();
@@ -28,7 +28,7 @@ public sealed class TransactionalOffsetTests
             await Outcome(aborted.SendOffsetsAsync(consumer));
         }
 
-        Assert.Null(await node.PositionAsync("in"));
+        Assert.Null(await node.CommittedOffsetAsync("in"));
         await Outcome(consumer.RewindAsync());
         await using (var transaction = await Outcome(producer.BeginTransactionAsync()))
         {
@@ -36,16 +36,16 @@ public sealed class TransactionalOffsetTests
             Assert.Equal("0", records.Current.Value);
             Assert.True(await Outcome(records.MoveNextAsync().AsTask()));
             await Outcome(transaction.SendOffsetsAsync(consumer));
-            Assert.Null(await node.PositionAsync("in"));
+            Assert.Null(await node.CommittedOffsetAsync("in"));
             await Outcome(transaction.CommitAsync());
         }
 
-        Assert.Equal(2, await node.PositionAsync("in"));
-        Assert.Equal(isOld, node.Network.Asked.Any(asked => asked.Request is JoinGroupRequest));
+        Assert.Equal(2, await node.CommittedOffsetAsync("in"));
+        Assert.Equal(isOld, node.Network.Requests.Any(sent => sent.Request is JoinGroupRequest));
     }
 
     [Fact]
-    public async Task A_member_whose_partitions_others_have_cannot_commit()
+    public async Task Member_whose_partitions_were_reassigned_cannot_commit()
     {
         await using var node = await StartAsync(topics: ("in", 1));
         await using var producer = node.Producer();
@@ -71,32 +71,32 @@ public sealed class TransactionalOffsetTests
         Assert.IsType<GroupException>(error.InnerException);
         Assert.True(error.IsRetriable);
         await Assert.ThrowsAsync<TransactionException>(() => Outcome(transaction.CommitAsync()));
-        Assert.Null(await node.PositionAsync("in"));
+        Assert.Null(await node.CommittedOffsetAsync("in"));
     }
 
     /// <summary>The consumer may have been assigned them again meanwhile, and restarted at the old offsets.</summary>
     [Fact]
-    public async Task Partitions_that_are_lost_while_their_positions_are_sent_are_not_committed()
+    public async Task Partitions_lost_during_TxnOffsetCommit_are_not_committed()
     {
         await using var node = await StartAsync(topics: ("in", 1));
         var isLost = false;
-        node.Network.Meddle = (request, response) =>
+        node.Network.Intercept = (request, response) =>
         {
             isLost |= request is TxnOffsetCommitRequest;
             return response;
         };
         await using var producer = node.Producer();
         await using var transaction = await Outcome(producer.BeginTransactionAsync());
-        var progress = new GroupProgress("g", "", GroupIdentity.Nobody, [(new TopicPartition("in", 0), new Offset(1))]) { IsLost = () => isLost };
+        var progress = new GroupProgress("g", "", GroupIdentity.None, [(new TopicPartition("in", 0), new Offset(1))]) { IsLost = () => isLost };
 
         var error = await Assert.ThrowsAsync<TransactionException>(() => Outcome(transaction.SendOffsetsAsync(progress, default)));
         Assert.True(error.IsRetriable);
         await Assert.ThrowsAsync<TransactionException>(() => Outcome(transaction.CommitAsync()));
-        Assert.Null(await node.PositionAsync("in"));
+        Assert.Null(await node.CommittedOffsetAsync("in"));
     }
 
     [Fact]
-    public async Task Positions_of_a_group_without_members_are_given_by_hand()
+    public async Task Offsets_of_a_group_without_members_are_given_explicitly()
     {
         await using var node = await StartAsync(topics: ("in", 1));
         await using var producer = node.Producer();
@@ -104,11 +104,11 @@ public sealed class TransactionalOffsetTests
         await Outcome(transaction.SendOffsetsAsync("g", new Dictionary<TopicPartition, Offset> { [new TopicPartition("in", 0)] = new Offset(7) }));
         await Outcome(transaction.CommitAsync());
 
-        Assert.Equal(7, await node.PositionAsync("in"));
+        Assert.Equal(7, await node.CommittedOffsetAsync("in"));
     }
 
     [Fact]
-    public async Task A_consumer_that_commits_by_itself_is_refused()
+    public async Task Auto_committing_consumer_is_rejected()
     {
         await using var node = await StartAsync(topics: ("in", 1));
         await using var producer = node.Producer();

@@ -39,7 +39,7 @@ public sealed class TransformTests
     }
 
     [Fact]
-    public async Task What_a_killed_instance_has_left_open_does_not_hold_up_the_next_one()
+    public async Task Open_transaction_of_a_killed_instance_does_not_block_its_successor()
     {
         await using var node = await StartAsync(topics: [("in", 1), ("out", 1)]);
         await FillAsync(node, "in", 3);
@@ -58,7 +58,7 @@ public sealed class TransformTests
     }
 
     [Fact]
-    public async Task Each_record_has_one_result_whatever_fails_and_whoever_comes_and_goes()
+    public async Task Each_record_has_one_result_despite_failures_and_rebalances()
     {
         const int Count = 400;
         await using var node = await StartAsync(topics: [("in", 4), ("out", 3)]);
@@ -130,7 +130,7 @@ public sealed class TransformTests
     }
 
     [Fact]
-    public async Task A_function_that_returns_null_is_told_so_with_the_record()
+    public async Task Null_result_fails_with_the_location_of_the_record()
     {
         await using var node = await StartAsync(topics: [("in", 1)]);
         await FillAsync(node, "in", 1);
@@ -143,7 +143,7 @@ public sealed class TransformTests
 
     /// <summary>Records that come one by one are a chunk each.</summary>
     [Fact]
-    public async Task What_has_come_meanwhile_goes_together_whatever_partition_it_is_of()
+    public async Task Buffered_records_of_all_partitions_form_one_batch()
     {
         const int Count = 200;
         await using var node = await StartAsync(topics: [("in", 4), ("out", 1)]);
@@ -152,7 +152,7 @@ public sealed class TransformTests
         consumer.Subscribe("in");
         await using var producer = node.Producer();
         using var stop = new CancellationTokenSource();
-        var (begun, mayGoOn) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var (begun, mayContinue) = (new TaskCompletionSource(), new TaskCompletionSource());
         var calls = new ConcurrentQueue<int[]>();
         var running = producer.TransformAsync(
             consumer,
@@ -160,13 +160,13 @@ public sealed class TransformTests
             {
                 calls.Enqueue([.. records.Select(record => record.Partition).Distinct()]);
                 begun.TrySetResult();
-                await mayGoOn.Task;
+                await mayContinue.Task;
                 return records.Select(record => new ProducerRecord<string, string>("out", record.Key, record.Value));
             },
             stop.Token);
         await Outcome(begun.Task);
         await FillAsync(node, "in", Count);
-        mayGoOn.SetResult();
+        mayContinue.SetResult();
         await Eventually.TrueAsync(async () => (await node.ReadAsync("out")).Length == Count + 1);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Outcome(running));
@@ -176,7 +176,7 @@ public sealed class TransformTests
     }
 
     [Fact]
-    public async Task What_cannot_be_read_is_told_when_all_before_it_is_done_and_holds_up_no_other_partition()
+    public async Task Unreadable_record_fails_after_the_earlier_ones_are_committed_and_blocks_no_other_partition()
     {
         await using var node = await StartAsync(topics: [("in", 2), ("out", 1)]);
         await using (var filler = node.Client.CreateProducer<string, string>())
@@ -192,7 +192,7 @@ public sealed class TransformTests
         await using var producer = node.Producer();
         var wrong = await Assert.ThrowsAsync<RecordFormatException>(() => Outcome(RunAsync()));
         Assert.Contains("in-0, offset 2", wrong.Message, StringComparison.Ordinal);
-        Assert.Equal(2, await node.PositionAsync("in"));
+        Assert.Equal(2, await node.CommittedOffsetAsync("in"));
         Assert.Equal(["1", "2"], (await node.ReadAsync("out")).Where(value => value is "1" or "2"));
 
         await Outcome(consumer.SeekAsync(new TopicPartition("in", 0), new Offset(3)));

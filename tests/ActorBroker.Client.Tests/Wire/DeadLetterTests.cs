@@ -12,7 +12,7 @@ namespace ActorBroker.Client.Tests.Wire;
 /// <summary>Harmless messages that reach a stopped client actor must not be logged as dead letters.</summary>
 public sealed class DeadLetterTests : IDisposable
 {
-    private readonly FakeNetwork _brokers = new() { Answer = (_, request) => request is MetadataRequest ? new MetadataResponse() : null };
+    private readonly FakeNetwork _brokers = new() { Response = (_, request) => request is MetadataRequest ? new MetadataResponse() : null };
     private readonly ConcurrentQueue<AllDeadLetters> _letters = new();
     private readonly ActorSystem _system;
 
@@ -25,7 +25,7 @@ public sealed class DeadLetterTests : IDisposable
     public void Dispose() => Assert.True(_system.Terminate().Wait(TimeSpan.FromMinutes(1)));
 
     [Fact]
-    public async Task The_end_of_a_connection_that_its_own_actor_has_closed()
+    public async Task Close_of_a_connection_by_its_own_actor_is_suppressed()
     {
         await FakeCluster.Outcome(AskAsync());
 
@@ -35,17 +35,17 @@ public sealed class DeadLetterTests : IDisposable
     }
 
     [Fact]
-    public async Task A_broker_out_of_reach_of_a_request_that_has_failed()
+    public async Task Unreachable_broker_reply_to_a_failed_request_is_suppressed()
     {
         _brokers.Gone.Add(1);
 
         await Assert.ThrowsAsync<BrokerUnavailableException>(() => FakeCluster.Outcome(AskAsync()));
 
-        await AssertSuppressedAsync<OutOfReach>();
+        await AssertSuppressedAsync<BrokerUnreachable>();
     }
 
     [Fact]
-    public async Task A_consumer_that_is_disposed_of_again()
+    public async Task Second_disposal_of_a_consumer_is_suppressed()
     {
         var consumer = BrokerClient.Get(_system).CreateConsumer<string, string>();
 

@@ -9,7 +9,7 @@ namespace ActorBroker.Client.Tests.Wire;
 
 public sealed class FetchRotationTests(RemoteNode remote) : TestKit, IClassFixture<RemoteNode>
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
     /// <summary>With one byte of credit, the second partition gets its batch only when it is the first of a request.</summary>
     [Fact]
@@ -28,12 +28,12 @@ public sealed class FetchRotationTests(RemoteNode remote) : TestKit, IClassFixtu
         var connection = await KafkaConnection.OpenAsync(
             SocketNetwork.Instance, BrokerAddress.Parse(remote.Node.Bootstrap)!, "app", ClientSecurity.None, CancellationToken.None);
         var noSecondConnection = () => new TaskCompletionSource<KafkaConnection>().Task;
-        var session = Sys.ActorOf(Props.Create(() => new ConsumerSessionActor(TestActor, connection, noSecondConnection, Patience)));
+        var session = Sys.ActorOf(Props.Create(() => new ConsumerSessionActor(TestActor, connection, noSecondConnection, TimeLimit)));
         session.Tell(new OpenStream(0, new TopicPartition("turns", 0), Offset.Zero, LeaderEpoch.None, CreditBytes: int.MaxValue));
         session.Tell(new OpenStream(1, new TopicPartition("turns", 1), Offset.Zero, LeaderEpoch.None, CreditBytes: 1));
 
         var before = 0;
-        while ((await FishForMessageAsync<BatchesRead>(read => read.Batches.Length > 0, Patience)).Stream == 0)
+        while ((await FishForMessageAsync<BatchesRead>(read => read.Batches.Length > 0, TimeLimit)).Stream == 0)
         {
             before++;
         }

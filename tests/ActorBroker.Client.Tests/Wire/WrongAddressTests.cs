@@ -21,9 +21,9 @@ public sealed class WrongAddressTests : IDisposable
     [InlineData("HTTP/1.1 400 Bad Request\r\n\r\n", "is it a Kafka listener?")]
     [InlineData("SSH-2.0-OpenSSH_9.9\r\n", "is it a Kafka listener?")]
     [InlineData("\u0015\u0003\u0003\u0000\u0002\u0002\u0046", "without TLS")]    // a TLS alert
-    public async Task A_port_that_speaks_another_protocol_is_named_at_once(string answer, string message)
+    public async Task A_port_that_speaks_another_protocol_is_named_at_once(string response, string message)
     {
-        var serving = ServeAsync(socket => socket.SendAsync(answer.Select(c => (byte)c).ToArray()));
+        var serving = ServeAsync(socket => socket.SendAsync(response.Select(c => (byte)c).ToArray()));
         using var system = Applications.Remote("actorbroker.client.first-contact-timeout = 1h", Address);
 
         await AssertNamedAsync(system, message);
@@ -36,7 +36,7 @@ public sealed class WrongAddressTests : IDisposable
     [InlineData(true, false, "does it want TLS, or do connections from here come faster than a quota allows")]
     [InlineData(true, true, "does it want TLS, ")]    // closed with bytes unread: a reset
     [InlineData(false, false, "is it a Kafka broker, without TLS?")]
-    public async Task A_port_that_gives_no_answer_is_named_with_what_it_did(bool closes, bool waits, string message)
+    public async Task Unresponsive_port_is_named_with_its_behaviour(bool closes, bool waits, string message)
     {
         var serving = ServeAsync(async socket =>
         {
@@ -59,7 +59,7 @@ public sealed class WrongAddressTests : IDisposable
     }
 
     [Fact]
-    public async Task A_client_with_TLS_is_not_told_to_look_for_a_broker_without()
+    public async Task Error_of_a_TLS_client_suggests_a_broker_with_TLS()
     {
         var serving = ServeAsync(_ => Task.CompletedTask);
         using var system = Applications.Remote(
@@ -73,7 +73,7 @@ public sealed class WrongAddressTests : IDisposable
     }
 
     [Fact]
-    public async Task A_wait_that_is_ended_by_disposing_of_its_socket_is_told_as_silence()
+    public async Task Cancellation_that_disposes_the_socket_is_reported_as_no_response()
     {
         var lost = await Assert.ThrowsAsync<ConnectionLostException>(
             () => KafkaConnection.OpenAsync(new DisposingNetwork(), BrokerAddress.Parse(Address)!, "app", ClientSecurity.None, new CancellationToken(canceled: true)));

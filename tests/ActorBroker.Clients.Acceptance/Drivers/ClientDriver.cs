@@ -6,7 +6,7 @@ namespace ActorBroker.Clients.Acceptance.Drivers;
 /// <summary>Adapts one client library to the operations that the suite runs on all of them.</summary>
 internal abstract class ClientDriver(string name, ClientProgram program)
 {
-    protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    protected static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(120);
     protected static readonly string[] AllCodecs = ["none", "gzip", "snappy", "lz4", "zstd"];
 
     public string Name { get; } = name;

@@ -35,22 +35,22 @@ internal sealed class ConfluentNetDriver() : ClientDriver("confluent-net", Clien
             if (options.RecordsPerSecond > 0 && i % Math.Max(1, options.RecordsPerSecond / 100) == 0) await pace.WaitForNextTickAsync();
             sending.Add(SendAsync(producer, records[i], i, acks));
         }
-        Assert.True((await Task.WhenAll(sending).WaitAsync(Patience)).All(isStored => isStored), string.Join('\n', acks.Errors.Take(10)));
+        Assert.True((await Task.WhenAll(sending).WaitAsync(TimeLimit)).All(isStored => isStored), string.Join('\n', acks.Errors.Take(10)));
     }
 
     public override Task<IReadOnlyList<KafkaRecord>> ConsumeAsync(string broker, IReadOnlyList<string> topics, int countMin = 0)
     {
         using var consumer = Consumer(new ConsumerConfig { BootstrapServers = broker, GroupId = "unused", EnablePartitionEof = true });
         using var admin = new DependentAdminClientBuilder(consumer.Handle).Build();
-        var partitions = topics.SelectMany(topic => admin.GetMetadata(topic, Patience).Topics.Single().Partitions
+        var partitions = topics.SelectMany(topic => admin.GetMetadata(topic, TimeLimit).Topics.Single().Partitions
             .Select(partition => new TopicPartitionOffset(topic, partition.PartitionId, Offset.Beginning))).ToArray();
         consumer.Assign(partitions);
         var records = new List<KafkaRecord>();
         var ended = new HashSet<TopicPartition>();
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(TimeLimit);
         while (ended.Count < partitions.Length || records.Count < countMin)
         {
-            var result = consumer.Consume(patience.Token);
+            var result = consumer.Consume(timeout.Token);
             if (result.IsPartitionEOF) ended.Add(result.TopicPartition);
             else records.Add(FromKafka(result));
         }
@@ -62,8 +62,8 @@ internal sealed class ConfluentNetDriver() : ClientDriver("confluent-net", Clien
         using var consumer = Consumer(new ConsumerConfig { BootstrapServers = broker, GroupId = group, AutoOffsetReset = AutoOffsetReset.Earliest });
         consumer.Subscribe(topic);
         var records = new List<KafkaRecord>();
-        using var patience = new CancellationTokenSource(Patience);
-        while (records.Count < count) records.Add(FromKafka(consumer.Consume(patience.Token)));
+        using var timeout = new CancellationTokenSource(TimeLimit);
+        while (records.Count < count) records.Add(FromKafka(consumer.Consume(timeout.Token)));
         consumer.Commit(records.GroupBy(record => record.Partition)
             .Select(partition => new TopicPartitionOffset(topic, partition.Key, partition.Max(record => record.Offset) + 1)));
         consumer.Close();
@@ -73,15 +73,15 @@ internal sealed class ConfluentNetDriver() : ClientDriver("confluent-net", Clien
     private static void ProduceInTransactions(string broker, IReadOnlyList<KafkaRecord> records, string id)
     {
         using var producer = new ProducerBuilder<byte[]?, byte[]?>(new ProducerConfig { BootstrapServers = broker, TransactionalId = id, ReconnectBackoffMaxMs = 500 }).Build();
-        producer.InitTransactions(Patience);
+        producer.InitTransactions(TimeLimit);
         foreach (var chunk in records.Chunk(100))
         {
             foreach (var end in (Action<TimeSpan>[])[producer.AbortTransaction, producer.CommitTransaction])
             {
                 producer.BeginTransaction();
                 foreach (var record in chunk) producer.Produce(new TopicPartition(record.Topic, record.Partition), ToKafka(record));
-                producer.Flush(Patience);
-                end(Patience);
+                producer.Flush(TimeLimit);
+                end(TimeLimit);
             }
         }
     }

@@ -7,7 +7,7 @@ namespace ActorBroker.Clients.Acceptance.Drivers;
 /// <summary>A client process that is one of several members of a consumer group.</summary>
 internal sealed class GroupMember : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     private readonly Lock _lock = new();
     private readonly TemporaryFolder _folder = new();
@@ -36,7 +36,7 @@ internal sealed class GroupMember : IAsyncDisposable
     public async Task<IReadOnlyList<KafkaRecord>> LeaveAsync()
     {
         _process.EndInput();
-        var exitCode = await _process.ExitAsync(Patience);
+        var exitCode = await _process.ExitAsync(TimeLimit);
         Assert.True(exitCode == 0, $"member ended with {exitCode}:\n{_process.Output}");
         return RecordFile.Read(_records);
     }
@@ -61,7 +61,7 @@ internal sealed class GroupMember : IAsyncDisposable
         }
         try
         {
-            await seen.Task.WaitAsync(Patience);
+            await seen.Task.WaitAsync(TimeLimit);
         }
         catch (TimeoutException)
         {

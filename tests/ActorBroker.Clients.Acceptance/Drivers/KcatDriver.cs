@@ -50,7 +50,7 @@ internal sealed class KcatDriver() : ClientDriver("kcat", ClientPrograms.Kcat)
     /// <summary>Output of one kcat command.</summary>
     public static async Task<string> RunAsync(params string[] arguments)
     {
-        var (exitCode, output) = await ChildProcess.RunAsync("kcat", arguments, Patience);
+        var (exitCode, output) = await ChildProcess.RunAsync("kcat", arguments, TimeLimit);
         Assert.True(exitCode == 0, $"kcat {string.Join(' ', arguments)} ended with {exitCode}:\n{output}");
         return output;
     }
@@ -98,7 +98,7 @@ internal sealed class KcatDriver() : ClientDriver("kcat", ClientPrograms.Kcat)
         using var folder = new TemporaryFolder();
         var file = folder.NextFile("output");
         arguments = ["-X", "fetch.wait.max.ms=100", .. arguments];    // the end of a partition shows only after an empty fetch
-        var (exitCode, output) = await ChildProcess.RunAsync("kcat", arguments, Patience, outputFile: file);
+        var (exitCode, output) = await ChildProcess.RunAsync("kcat", arguments, TimeLimit, outputFile: file);
         Assert.True(exitCode == 0, $"kcat {string.Join(' ', arguments)} ended with {exitCode}:\n{output}");
         return Parse(await File.ReadAllBytesAsync(file));
     }

@@ -23,7 +23,7 @@ internal sealed class NativeDriver() : ClientDriver("native", ClientPrograms.Nat
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
         for (var i = 0; i < records.Count; i++)
         {
-            if (i == options.PauseAt(records.Count)) await options.LastFault!.WaitAsync(Patience);
+            if (i == options.PauseAt(records.Count)) await options.LastFault!.WaitAsync(TimeLimit);
             if (options.RecordsPerSecond > 0 && i % Math.Max(1, options.RecordsPerSecond / 100) == 0) await pace.WaitForNextTickAsync();
             sending.Add(SendAsync(producer, records[i], i, acks));
         }
@@ -78,10 +78,10 @@ internal sealed class NativeDriver() : ClientDriver("native", ClientPrograms.Nat
 
     private static async Task<List<KafkaRecord>> ReadAsync(Consumer<byte[], byte[]> consumer, int count)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(TimeLimit);
         var records = new List<KafkaRecord>();
         if (count == 0) return records;
-        await foreach (var read in consumer.WithCancellation(patience.Token))
+        await foreach (var read in consumer.WithCancellation(timeout.Token))
         {
             records.Add(new KafkaRecord(read.Topic, read.Partition, read.Offset.Value, read.TimestampMs, read.Key, read.Value,
                 [.. read.Headers.Select(header => new Records.RecordHeader(header.Key, header.Value))]));

@@ -20,7 +20,7 @@ internal class ScriptDriver(string name, ClientProgram program, Func<Task<string
             $"pause={options.PauseAt(records.Count)}",
             $"batch={options.BatchRecordsMax}", .. options.TransactionalId is { } id ? (string[])[$"transaction={id}"] : [],
         ], acks.OnLine, environment: ClientPrograms.NodeEnvironment);
-        var exiting = client.ExitAsync(Patience);
+        var exiting = client.ExitAsync(TimeLimit);
         if (options.LastFault is { } fault && await Task.WhenAny(exiting, fault) == fault) client.EndInput();
         var exitCode = await exiting;
         Assert.True(exitCode == 0, $"{Name} produce ended with {exitCode}:\n{client.Output}");
@@ -63,7 +63,7 @@ internal class ScriptDriver(string name, ClientProgram program, Func<Task<string
     {
         var line = await command();
         var (exitCode, output) =
-            await ChildProcess.RunAsync(line[0], [.. line[1..], .. arguments], Patience, ClientPrograms.NodeEnvironment);
+            await ChildProcess.RunAsync(line[0], [.. line[1..], .. arguments], TimeLimit, ClientPrograms.NodeEnvironment);
         Assert.True(exitCode == 0, $"{Name} {string.Join(' ', arguments)} ended with {exitCode}:\n{output}");
         return output;
     }

@@ -10,7 +10,7 @@ public sealed class ClockTests
     [Theory]
     [InlineData("confluent-net")]
     [InlineData("native")]
-    public async Task Records_and_committed_offsets_are_gone_when_the_clock_is_moved_past_their_time(string name)
+    public async Task Records_and_committed_offsets_expire_when_the_clock_advances(string name)
     {
         var clock = new FakeTimeProvider(TimeProvider.System.GetUtcNow());
         await using var node = await BrokerNode.StartAsync(new() { Clock = clock });

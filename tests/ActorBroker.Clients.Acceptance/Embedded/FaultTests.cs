@@ -16,7 +16,7 @@ public sealed class FaultTests
     [Theory]
     [InlineData(Confluent)]
     [InlineData(Native)]
-    public async Task A_record_that_is_refused_for_now_is_sent_again_and_stored_once(string name)
+    public async Task A_record_with_a_retriable_error_is_retried_and_stored_once(string name)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = EmbeddedClient.Create(name, node.Bootstrap);
@@ -31,7 +31,7 @@ public sealed class FaultTests
     [Theory]
     [InlineData(Confluent)]
     [InlineData(Native)]
-    public async Task A_record_that_is_refused_for_good_fails_with_the_brokers_reason_until_the_fault_is_lifted(string name)
+    public async Task A_record_with_a_fatal_error_fails_with_the_brokers_reason_until_the_fault_is_lifted(string name)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = EmbeddedClient.Create(name, node.Bootstrap);
@@ -53,7 +53,7 @@ public sealed class FaultTests
     [Theory]
     [InlineData(Confluent)]
     [InlineData(Native)]
-    public async Task A_record_whose_answer_is_lost_is_sent_again_and_stored_once(string name)
+    public async Task A_record_whose_response_is_lost_is_retried_and_stored_once(string name)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = EmbeddedClient.Create(name, node.Bootstrap);
@@ -91,7 +91,7 @@ public sealed class FaultTests
     [Theory]
     [InlineData(Confluent)]
     [InlineData(Native)]
-    public async Task An_answer_comes_as_late_as_was_ordered(string name)
+    public async Task A_response_is_delayed_by_the_configured_time(string name)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = EmbeddedClient.Create(name, node.Bootstrap);
@@ -108,7 +108,7 @@ public sealed class FaultTests
     [Theory]
     [InlineData(Confluent)]
     [InlineData(Native)]
-    public async Task A_partition_without_leader_takes_and_gives_nothing_until_it_has_one_again(string name)
+    public async Task A_leaderless_partition_is_unavailable_until_it_has_a_leader_again(string name)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = EmbeddedClient.Create(name, node.Bootstrap);
@@ -130,7 +130,7 @@ public sealed class FaultTests
     [Theory]
     [InlineData(Confluent)]
     [InlineData(Native)]
-    public async Task A_group_goes_on_where_it_was_when_its_coordinator_has_refused_and_all_connections_were_cut(string name)
+    public async Task A_group_resumes_at_its_offsets_after_coordinator_errors_and_disconnects(string name)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = EmbeddedClient.Create(name, node.Bootstrap);
@@ -151,7 +151,7 @@ public sealed class FaultTests
     }
 
     [Fact]
-    public async Task Only_the_client_that_was_named_feels_a_fault()
+    public async Task A_fault_affects_only_the_named_client()
     {
         await using var node = await BrokerNode.StartAsync();
         using var other = new ProducerBuilder<Null, string>(new ProducerConfig { BootstrapServers = node.Bootstrap, ClientId = "other" }).Build();

@@ -12,16 +12,16 @@ public sealed class MixedGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
 {
     private const int Partitions = 4;
     private const int RecordsEach = 50;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(1);
 
     [SkippableTheory]
     [InlineData("confluent-kafka", true)]
     [InlineData("confluent-kafka", false)]
     [InlineData("kafka-python", true)]
     [InlineData("kafka-python", false)]
-    public async Task They_share_the_partitions_whoever_leads_the_group(string name, bool isNativeFirst)
+    public async Task They_share_the_partitions_whichever_member_leads_the_group(string name, bool isNativeFirst)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(TimeLimit);
         var other = (ScriptDriver)await ClientDrivers.RequireAsync(name);
         var node = await fixture.NodeAsync();
         var topic = $"mixed-{name}-{isNativeFirst}";
@@ -31,14 +31,14 @@ public sealed class MixedGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
         var early = isNativeFirst ? null : await JoinAsync();
         if (early is not null) await early.AssignedAsync(Partitions);
         consumer.Subscribe(topic);
-        await using var records = consumer.GetAsyncEnumerator(patience.Token);
+        await using var records = consumer.GetAsyncEnumerator(timeout.Token);
         var next = records.MoveNextAsync();
         await using var member = early ?? await JoinAsync();
         await Task.WhenAll(member.AssignedAsync(Partitions / 2), Eventually.GetAsync(() => consumer.Assignment.Count, count => count == Partitions / 2));
 
         await using var producer = application.Client.CreateProducer<byte[], byte[]>();
         await Task.WhenAll(Enumerable.Range(0, Partitions * RecordsEach).Select(i => producer.SendAsync(
-            new ProducerRecord<byte[], byte[]>(topic, null, Encoding.ASCII.GetBytes($"{i}")) { Partition = i % Partitions }, patience.Token)));
+            new ProducerRecord<byte[], byte[]>(topic, null, Encoding.ASCII.GetBytes($"{i}")) { Partition = i % Partitions }, timeout.Token)));
         var read = new HashSet<string>();
         while (read.Count < Partitions / 2 * RecordsEach)
         {
@@ -61,13 +61,13 @@ public sealed class MixedGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task They_share_the_partitions_with_a_member_of_the_new_protocol_and_have_them_all_when_it_is_gone()
     {
         const string Topic = "mixed-next";
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(TimeLimit);
         var node = await fixture.NodeAsync();
         await node.CreateTopicAsync(Topic, Partitions);
         await using var application = new NativeSystem(node.Broker);
         await using var consumer = application.Client.CreateConsumer(new ConsumerOptions<byte[], byte[]> { GroupId = Topic });
         consumer.Subscribe(Topic);
-        await using var records = consumer.GetAsyncEnumerator(patience.Token);
+        await using var records = consumer.GetAsyncEnumerator(timeout.Token);
         var next = records.MoveNextAsync();
         await Eventually.GetAsync(() => consumer.Assignment.Count, count => count == Partitions);
 

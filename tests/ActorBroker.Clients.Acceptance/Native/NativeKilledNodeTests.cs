@@ -16,23 +16,23 @@ public sealed class NativeKilledNodeTests
     private const int Kills = 3;
     private const int InFlightPerKey = 100;
     private const int ValueBytes = 100;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(4);
 
     [Fact]
     public async Task A_million_records_outlive_a_node_that_is_killed_again_and_again()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(TimeLimit);
         await using var node = await NodeProcess.StartAsync();
         await using var application = new NativeSystem(node.Broker);
         await application.Client.Admin.CreateTopicAsync(new NewTopic("history", Partitions));
         var history = new History();
 
-        var reading = ReadAsync(application, history, Keys * RecordsPerKey, patience.Token);
-        var writing = Task.WhenAll(Enumerable.Range(0, Producers).Select(number => WriteAsync(application, history, number, patience.Token)));
+        var reading = ReadAsync(application, history, Keys * RecordsPerKey, timeout.Token);
+        var writing = Task.WhenAll(Enumerable.Range(0, Producers).Select(number => WriteAsync(application, history, number, timeout.Token)));
         for (var kill = 1; kill <= Kills; kill++)
         {
             var goal = Keys * RecordsPerKey / (Kills + 2) * kill;
-            await Eventually.GetAsync(() => history.Acknowledged, count => count >= goal || writing.IsCompleted, Patience);
+            await Eventually.GetAsync(() => history.Acknowledged, count => count >= goal || writing.IsCompleted, TimeLimit);
             await node.KillAsync();
             await node.StartAgainAsync();
         }

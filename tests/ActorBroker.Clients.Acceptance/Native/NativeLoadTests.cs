@@ -13,18 +13,18 @@ public sealed class NativeLoadTests
     private const int Clients = 500;
     private const int RecordsEach = 20;
     private const long MiB = 1 << 20;
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(4);
 
     [Fact]
     public async Task Five_hundred_producers_and_five_hundred_consumers_share_one_process()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(TimeLimit);
         await using var node = await NodeProcess.StartAsync();
         await using var application = new NativeSystem(node.Broker);
         await application.Client.Admin.CreateTopicAsync(new NewTopic("crowd", Partitions: 10));
 
-        var reading = Enumerable.Range(0, Clients).Select(number => CountAsync(application, number, patience.Token)).ToArray();
-        var writing = Enumerable.Range(0, Clients).Select(number => WriteAsync(application, number, patience.Token)).ToArray();
+        var reading = Enumerable.Range(0, Clients).Select(number => CountAsync(application, number, timeout.Token)).ToArray();
+        var writing = Enumerable.Range(0, Clients).Select(number => WriteAsync(application, number, timeout.Token)).ToArray();
 
         await Task.WhenAll(writing);
         Assert.All(await Task.WhenAll(reading), count => Assert.Equal(Clients / 10 * RecordsEach, count));
@@ -33,20 +33,20 @@ public sealed class NativeLoadTests
     [Fact]
     public async Task A_consumer_that_stops_reading_does_not_grow_the_node()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(TimeLimit);
         await using var node = await NodeProcess.StartAsync();
         await using var application = new NativeSystem(node.Broker);
         await application.Client.Admin.CreateTopicAsync(new NewTopic("deaf", Partitions: 1));
         await using var producer = application.Client.CreateProducer<byte[], byte[]>();
         await using var consumer = application.Client.CreateConsumer<byte[], byte[]>();
         consumer.Assign(new TopicPartitionStart(new TopicPartition("deaf", 0), Start.Earliest));
-        await WriteAsync(producer, "deaf", 64 * MiB, patience.Token);
-        await using var reader = consumer.GetAsyncEnumerator(patience.Token);
+        await WriteAsync(producer, "deaf", 64 * MiB, timeout.Token);
+        await using var reader = consumer.GetAsyncEnumerator(timeout.Token);
         Assert.True(await reader.MoveNextAsync());
         var before = ResidentBytes(node.ProcessId);
 
         // From here on the consumer requests no records, while many more are produced.
-        await WriteAsync(producer, "deaf", 512 * MiB, patience.Token);
+        await WriteAsync(producer, "deaf", 512 * MiB, timeout.Token);
 
         var grown = ResidentBytes(node.ProcessId) - before;
         Assert.True(grown < 128 * MiB, $"the node has grown by {grown / MiB} MiB");

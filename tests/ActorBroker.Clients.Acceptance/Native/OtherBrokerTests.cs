@@ -7,10 +7,10 @@ namespace ActorBroker.Clients.Acceptance.Native;
 public sealed class OtherBrokerTests
 {
     private const int Count = 5_000;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     [SkippableFact]
-    public async Task Records_are_written_and_read_by_a_group_that_goes_on_where_it_was()
+    public async Task Records_are_written_and_read_by_a_group_that_resumes_at_its_offsets()
     {
         await ClientPrograms.Kcat.RequireAsync();
         await using var mock = await MockCluster.StartAsync();
@@ -18,7 +18,7 @@ public sealed class OtherBrokerTests
         var client = application.Client;
         await using (var producer = client.CreateProducer<string, string>())
         {
-            var stored = await Task.WhenAll(Enumerable.Range(0, Count).Select(i => producer.SendAsync(new("t", $"key {i % 10}", $"{i}")))).WaitAsync(Patience);
+            var stored = await Task.WhenAll(Enumerable.Range(0, Count).Select(i => producer.SendAsync(new("t", $"key {i % 10}", $"{i}")))).WaitAsync(TimeLimit);
             Assert.Equal(Count, stored.DistinctBy(record => (record.TopicPartition, record.Offset)).Count());
         }
 
@@ -28,7 +28,7 @@ public sealed class OtherBrokerTests
         {
             await using var consumer = client.CreateConsumer<string, string>(new() { GroupId = "g", SessionTimeout = TimeSpan.FromSeconds(6), HeartbeatInterval = TimeSpan.FromSeconds(1) });
             consumer.Subscribe("t");
-            using var end = new CancellationTokenSource(Patience);
+            using var end = new CancellationTokenSource(TimeLimit);
             await foreach (var record in consumer.WithCancellation(end.Token))
             {
                 read.Add(record.Value);

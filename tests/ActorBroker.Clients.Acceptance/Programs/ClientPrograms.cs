@@ -13,7 +13,7 @@ internal static class ClientPrograms
     /// <summary>Installs both at once, because npm removes packages that the command does not name.</summary>
     private const string NpmInstall = "npm install --prefix artifacts/clients --no-save --no-package-lock kafkajs @platformatic/kafka@1 s3rver";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
     private static readonly Lazy<string> Installed = new(FindInstalled);
 
     public static ClientProgram Kcat { get; } = new("kcat", "apt-get install -y kcat", () => SucceedsAsync("kcat", "-V"));
@@ -78,7 +78,7 @@ internal static class ClientPrograms
     {
         try
         {
-            return (await ChildProcess.RunAsync(file, arguments, Patience, NodeEnvironment)).ExitCode == 0;
+            return (await ChildProcess.RunAsync(file, arguments, TimeLimit, NodeEnvironment)).ExitCode == 0;
         }
         catch (System.ComponentModel.Win32Exception)
         {

@@ -5,7 +5,7 @@ namespace ActorBroker.Clients.Acceptance.Programs;
 /// <summary>librdkafka's mock cluster, a third-party broker hosted by an idle kcat process. It auto-creates topics with four partitions, and supports neither CreateTopics nor DeleteTopics.</summary>
 internal sealed partial class MockCluster : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
     private readonly ChildProcess _kcat;
 
     private MockCluster(ChildProcess kcat, string broker) => (_kcat, Broker) = (kcat, broker);
@@ -24,7 +24,7 @@ internal sealed partial class MockCluster : IAsyncDisposable
         });
         try
         {
-            return new MockCluster(kcat, await address.Task.WaitAsync(Patience));
+            return new MockCluster(kcat, await address.Task.WaitAsync(TimeLimit));
         }
         catch
         {

@@ -7,7 +7,7 @@ namespace ActorBroker.Clients.Acceptance.Programs;
 /// <summary>A broker node as a process of its own: it can be killed and started again on the same port and data.</summary>
 internal sealed class NodeProcess : IAsyncDisposable
 {
-    private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(60);
 
     private readonly TemporaryFolder _folder = new();
     private readonly IReadOnlyList<string> _settings;
@@ -77,7 +77,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         {
             if (PortOf(line, "kafka") is { } kafka && PortOf(line, "akka") is { } akka && PortOf(line, "http") is { } http) ready.TrySetResult((kafka, akka, http));
         }, workingFolder: _folder.Path);    // a folder without a broker.hocon
-        var exit = _process.ExitAsync(StartPatience);
+        var exit = _process.ExitAsync(StartTimeout);
         if (await Task.WhenAny(ready.Task, exit) != ready.Task)
         {
             var reason = exit.IsCompletedSuccessfully ? $"ended with {await exit}" : "is not ready";
@@ -111,10 +111,10 @@ internal sealed class NodeProcess : IAsyncDisposable
     }
 
     /// <summary>Parses a port from the line "ready node=1 kafka=127.0.0.1:9092 akka=akka.tcp://ActorBroker@127.0.0.1:2551 ...".</summary>
-    private static int? PortOf(string line, string door)
+    private static int? PortOf(string line, string listener)
     {
         if (!line.StartsWith("ready ", StringComparison.Ordinal)) return null;
-        var word = line.Split(' ').First(word => word.StartsWith(door + "=", StringComparison.Ordinal));
+        var word = line.Split(' ').First(word => word.StartsWith(listener + "=", StringComparison.Ordinal));
         return int.Parse(word[(word.LastIndexOf(':') + 1)..], CultureInfo.InvariantCulture);
     }
 }

@@ -13,7 +13,7 @@ public sealed class BucketBackupTests : IDisposable
     [Fact]
     public async Task Lock_of_another_command_holds_until_it_expires()
     {
-        await using var bed = new BucketBed(new(_folder.Path));
+        await using var bed = new ObjectStoreHarness(new(_folder.Path));
         await using var node = await BrokerNode.StartAsync();
         await bed.Store.PutAsync("in-use/other", new byte[1], default);
 
@@ -28,7 +28,7 @@ public sealed class BucketBackupTests : IDisposable
 
     internal static async Task BackUpAndRestoreAsync(ObjectStoreOptions store)
     {
-        await using var bed = new BucketBed(store);
+        await using var bed = new ObjectStoreHarness(store);
         await using var node = await BrokerNode.StartAsync();
         await bed.RunAsync(node, "topics create orders --partitions 1");
         await bed.RunAsync(node, "topics create gone --partitions 1");

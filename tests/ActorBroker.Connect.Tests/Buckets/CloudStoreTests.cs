@@ -33,7 +33,7 @@ public sealed class CloudStoreTests(SinkServers servers)
     [MemberData(nameof(Schemes))]
     public async Task Cluster_is_restored(string scheme)
     {
-        await using var bed = new BucketBed(await servers.StoreAsync(scheme, "cluster"));
+        await using var bed = new ObjectStoreHarness(await servers.StoreAsync(scheme, "cluster"));
         await ClusterRestoreTests.RestoreAsync(bed, nodes: 1);
     }
 
@@ -48,8 +48,8 @@ public sealed class CloudStoreTests(SinkServers servers)
     {
         const string Secret = "hunter22";
         var options = await servers.StoreAsync(scheme, "start");
-        await using var missing = new BucketBed(options with { Url = $"{scheme}://nowhere/start" });
-        await using var denied = new BucketBed(scheme == "s3" ? options with { SecretKey = Secret }
+        await using var missing = new ObjectStoreHarness(options with { Url = $"{scheme}://nowhere/start" });
+        await using var denied = new ObjectStoreHarness(scheme == "s3" ? options with { SecretKey = Secret }
             : options with { ConnectionString = options.ConnectionString!.Replace("Key=", $"Key={Secret}", StringComparison.Ordinal) });
 
         Assert.Matches("://nowhere/start.*Create", (await Assert.ThrowsAsync<NodeStartException>(() => missing.StartAsync())).Message);
@@ -63,7 +63,7 @@ public sealed class CloudStoreTests(SinkServers servers)
     public async Task Node_starts_serves_and_stops_while_its_store_hangs(string scheme)
     {
         await using var server = new StalledServer(StalledServer.Http);
-        await using var bed = new BucketBed(new($"{scheme}://objects")
+        await using var bed = new ObjectStoreHarness(new($"{scheme}://objects")
         {
             Endpoint = $"http://{server.Address}",
             AccessKey = "id",
@@ -72,11 +72,11 @@ public sealed class CloudStoreTests(SinkServers servers)
         });
 
         var node = await bed.StartAsync(config: "broker.object-store.request-timeout = 200ms");
-        await bed.RunAsync(node, $"topics create orders {BucketBed.Tiered}");
+        await bed.RunAsync(node, $"topics create orders {ObjectStoreHarness.Tiered}");
         await bed.RunAsync(node, "produce orders", "a\n");
 
         Assert.Equal(["a"], (await bed.RunAsync(node, "consume orders")).Lines);
-        var doctor = await Eventually.GetAsync(() => bed.TryAsync(node, "doctor --json"), run => run.ExitCode == 1, ConnectBed.Patience);
+        var doctor = await Eventually.GetAsync(() => bed.TryAsync(node, "doctor --json"), run => run.ExitCode == 1, ConnectHarness.TimeLimit);
         Assert.Matches(@"\([1-9].* not uploaded.*no response within 0.2 s", doctor.Output);
     }
 

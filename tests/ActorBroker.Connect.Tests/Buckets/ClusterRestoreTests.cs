@@ -8,7 +8,7 @@ namespace ActorBroker.Connect.Tests.Buckets;
 public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private BucketBed _bed = null!;
+    private ObjectStoreHarness _bed = null!;
 
     public Task InitializeAsync() => Task.FromResult(_bed = new(new(_folder.Path)));
 
@@ -25,7 +25,7 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
     {
         var owner = await StartWithOrdersAsync();
         var second = await _bed.StartAsync();
-        await DoctorSaysAsync(second, $"cluster {owner.Health().ClusterId} owns it");
+        await DoctorReportsAsync(second, $"cluster {owner.Health().ClusterId} owns it");
         await RefusedAsync(owner, "cluster restore URL", "this cluster's own data");
         await RefusedAsync(second, "cluster restore URL", "may be running");
         await _bed.RunAsync(second, "topics create own");
@@ -36,7 +36,7 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
 
         await _bed.RunAsync(owner, "produce orders", "late\n");
         await _bed.RunAsync(owner, "topics delete orders");
-        await DoctorSaysAsync(owner, $"cluster {second.Health().ClusterId} owns it");
+        await DoctorReportsAsync(owner, $"cluster {second.Health().ClusterId} owns it");
         Assert.Equal(["a"], (await _bed.RunAsync(second, "consume orders")).Lines);
     }
 
@@ -66,7 +66,7 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
         var names = new ClusterObjects(node.Health().ClusterId);
         await _bed.Store.PutAsync(names.Offsets, new byte[1], default);    // a file in the place of a folder stalls the last step
         await _bed.Store.PutJsonAsync(names.Request, new(IsForced: true), RestoreJson.Default.RestoreRequest, default);
-        await Eventually.TrueAsync(() => node.Topics.ContainsKey("orders"), ConnectBed.Patience);
+        await Eventually.TrueAsync(() => node.Topics.ContainsKey("orders"), ConnectHarness.TimeLimit);
         await node.StopAsync();
         await _bed.Store.DeleteAsync([names.Offsets], default);
 
@@ -84,14 +84,14 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
         var late = (await _bed.NamesAsync("topics"))[0];
         var folder = string.Join('/', late.Split('/')[..2]);
         await _bed.Store.PutAsync("topics/notes/readme", new byte[1], default);
-        await _bed.RunAsync(node, $"topics create kept --partitions 1 {BucketBed.Tiered}");
+        await _bed.RunAsync(node, $"topics create kept --partitions 1 {ObjectStoreHarness.Tiered}");
         await _bed.RunAsync(node, "produce kept", "k\n");
         await _bed.UploadedAsync("kept", 0, 1);
 
         await _bed.RunAsync(node, "topics delete orders");
-        await Eventually.GetAsync(() => _bed.NamesAsync(folder), names => names.Length == 0, ConnectBed.Patience);
+        await Eventually.GetAsync(() => _bed.NamesAsync(folder), names => names.Length == 0, ConnectHarness.TimeLimit);
         await _bed.Store.PutAsync(late, new byte[1], default);
-        await Eventually.GetAsync(() => _bed.NamesAsync(folder), names => names.Length == 0, ConnectBed.Patience);
+        await Eventually.GetAsync(() => _bed.NamesAsync(folder), names => names.Length == 0, ConnectHarness.TimeLimit);
 
         Assert.Equal(2, (await _bed.NamesAsync("topics")).DistinctBy(name => name.Split('/')[1]).Count());
     }
@@ -104,15 +104,15 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
         var node = await _bed.StartAsync(config: NoStore);
         var snapshots = Path.Combine(node.DataFolder, "objects", new ClusterObjects(node.Health().ClusterId).Heartbeat);
         Assert.False(Directory.Exists(Path.Combine(node.DataFolder, "objects")));
-        await _bed.RunAsync(node, $"topics create orders {BucketBed.Tiered}");
+        await _bed.RunAsync(node, $"topics create orders {ObjectStoreHarness.Tiered}");
         await _bed.RunAsync(node, "produce orders", "a\n");
-        await Eventually.TrueAsync(() => File.Exists(snapshots), ConnectBed.Patience);
+        await Eventually.TrueAsync(() => File.Exists(snapshots), ConnectHarness.TimeLimit);
         await RefusedAsync(node, "topics alter orders --config remote.storage.enable=false", "remote.log.delete.on.disable");
 
         var refused = await Assert.ThrowsAsync<NodeStartException>(() => _bed.StartAsync(2, node, NoStore));
 
         Assert.Contains("topic orders has objects", refused.Message, StringComparison.Ordinal);
-        await RefusedAsync(await _bed.StartClusterAsync(2, NoStore), $"topics create orders {BucketBed.Tiered}", "broker.object-store.url");
+        await RefusedAsync(await _bed.StartClusterAsync(2, NoStore), $"topics create orders {ObjectStoreHarness.Tiered}", "broker.object-store.url");
     }
 
     [Fact]
@@ -120,19 +120,19 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
     public async Task Doctor_reports_a_node_that_joined_without_the_store()
     {
         var node = await _bed.StartAsync();
-        await _bed.RunAsync(node, $"topics create orders {BucketBed.Tiered}");
+        await _bed.RunAsync(node, $"topics create orders {ObjectStoreHarness.Tiered}");
         await _bed.SnapshotsHaveAsync(node, "orders");
 
         await _bed.StartAsync(2, node, "broker.object-store.url = \"\"");
 
-        await DoctorSaysAsync(node, "it has none, but topic orders uses it");
+        await DoctorReportsAsync(node, "it has none, but topic orders uses it");
     }
 
     public async Task DisposeAsync() => await _bed.DisposeAsync();
 
     public void Dispose() => _folder.Dispose();
 
-    internal static async Task RestoreAsync(BucketBed bed, int nodes)
+    internal static async Task RestoreAsync(ObjectStoreHarness bed, int nodes)
     {
         var lost = await bed.StartClusterAsync(nodes, "broker.log.retention-age = 100d");
         await FillAsync(bed, lost);
@@ -168,10 +168,10 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
             () => bed.TryAsync(node, command), run => System.Text.RegularExpressions.Regex.IsMatch(run.Output, pattern));
     }
 
-    private static async Task FillAsync(BucketBed bed, BrokerNode node)
+    private static async Task FillAsync(ObjectStoreHarness bed, BrokerNode node)
     {
         await RegisterAsync(node, "orders-value", "string");
-        await bed.RunAsync(node, $"topics create orders --partitions 2 --config max.message.bytes=123456 {BucketBed.Tiered}");
+        await bed.RunAsync(node, $"topics create orders --partitions 2 --config max.message.bytes=123456 {ObjectStoreHarness.Tiered}");
         await bed.RunAsync(node, "topics create cache --partitions 1");
         await bed.RunAsync(node, "produce orders --partition 0", "a\nb\nc\n");
         await bed.RunAsync(node, "produce cache", "x\n");
@@ -189,17 +189,17 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
 
     private static async Task<string> RegisterAsync(BrokerNode node, string subject, string type)
     {
-        await using var client = new ConnectBed(node.Bootstrap);
+        await using var client = new ConnectHarness(node.Bootstrap);
         var body = JsonSerializer.SerializeToUtf8Bytes(new { schema = $"\"{type}\"" });
         var request = new RegistryRequest("POST", ["subjects", subject, "versions"], _ => null, body);
         var registry = new SchemaRegistry(client.Client);
-        return (await Eventually.GetAsync(() => registry.AnswerAsync(request, default), answer => answer.Status == 200)).Body;
+        return (await Eventually.GetAsync(() => registry.AnswerAsync(request, default), response => response.Status == 200)).Body;
     }
 
     private async Task<BrokerNode> StartWithOrdersAsync()
     {
         var node = await _bed.StartAsync();
-        await _bed.RunAsync(node, $"topics create orders --partitions 1 {BucketBed.Tiered}");
+        await _bed.RunAsync(node, $"topics create orders --partitions 1 {ObjectStoreHarness.Tiered}");
         await _bed.RunAsync(node, "produce orders", "a\n");
         await _bed.UploadedAsync("orders", 0, 1);
         await _bed.SnapshotsHaveAsync(node, "orders", "/heartbeat");
@@ -209,6 +209,6 @@ public sealed class ClusterRestoreTests : IAsyncLifetime, IDisposable
     private async Task RefusedAsync(BrokerNode node, string command, string reason) =>
         Assert.Contains(reason, (await _bed.TryAsync(node, command)).FailedWith(1).Error, StringComparison.Ordinal);
 
-    private async Task DoctorSaysAsync(BrokerNode node, string text) =>
+    private async Task DoctorReportsAsync(BrokerNode node, string text) =>
         await Eventually.GetAsync(() => _bed.TryAsync(node, "doctor --json"), run => run.Output.Contains(text, StringComparison.Ordinal));
 }

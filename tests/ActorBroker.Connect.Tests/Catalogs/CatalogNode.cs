@@ -11,7 +11,7 @@ using ActorBroker.Query;
 namespace ActorBroker.Connect.Tests.Catalogs;
 
 [CollectionDefinition(nameof(CatalogNode))]
-public sealed class WithCatalogNode : ICollectionFixture<ClosedNode>;
+public sealed class WithCatalogNode : ICollectionFixture<SecuredNode>;
 
 /// <summary>Helpers for tables on a secured node. The collection has a separate node, because other tests expect theirs to have no connectors.</summary>
 internal static class CatalogNode
@@ -19,7 +19,7 @@ internal static class CatalogNode
     public const string TablesPath = "/iceberg/v1/namespaces/default/tables";
 
     /// <summary>Creates a topic with a table, and waits until the records are committed to it.</summary>
-    public static async Task CreateTableAsync(this ClosedNode node, string topic, string mode, params (string Key, string? Value)[] records)
+    public static async Task CreateTableAsync(this SecuredNode node, string topic, string mode, params (string Key, string? Value)[] records)
     {
         Dictionary<string, string> configs =
             new() { ["table.enable"] = "true", ["table.commit.interval.ms"] = "100", ["table.mode"] = mode };
@@ -28,17 +28,17 @@ internal static class CatalogNode
     }
 
     /// <returns>The table's metadata.</returns>
-    public static async Task<JsonNode> CommitAsync(this ClosedNode node, string topic, params (string Key, string? Value)[] records)
+    public static async Task<JsonNode> CommitAsync(this SecuredNode node, string topic, params (string Key, string? Value)[] records)
     {
         var end = await node.SendAsync(topic, records);
         var table = await Eventually.GetAsync(
-            () => node.AskAsync("admin", $"GET {TablesPath}/{topic}"),
-            response => response.Body.Contains($"\"actorbroker.offsets\":\"{end}\"", StringComparison.Ordinal), ConnectBed.Patience);
+            () => node.RequestAsync("admin", $"GET {TablesPath}/{topic}"),
+            response => response.Body.Contains($"\"actorbroker.offsets\":\"{end}\"", StringComparison.Ordinal), ConnectHarness.TimeLimit);
         return JsonNode.Parse(table.Body)!["metadata"]!;
     }
 
     /// <returns>The offset after the last record.</returns>
-    public static async Task<long> SendAsync(this ClosedNode node, string topic, params (string Key, string? Value)[] records)
+    public static async Task<long> SendAsync(this SecuredNode node, string topic, params (string Key, string? Value)[] records)
     {
         await using var producer = node.Administrator.CreateProducer<string, string>();
         var sent = await Task.WhenAll(records.Select(record => producer.SendAsync(new(topic, record.Key, record.Value))));
@@ -46,26 +46,26 @@ internal static class CatalogNode
     }
 
     /// <summary>Later records stay out of the table.</summary>
-    public static async Task PauseTableAsync(this ClosedNode node, string topic)
+    public static async Task PauseTableAsync(this SecuredNode node, string topic)
     {
         var connectors = new ConnectorCatalog(node.Administrator);
         var writer = (await connectors.ListAsync()).Values.Single(each => each.Settings["topic"] == topic);
         await connectors.PutAsync(writer with { Goal = ConnectorGoal.Pause });
         await Eventually.TrueAsync(
             async () => (await connectors.ReadStatusesAsync()).GetValueOrDefault(writer.Name)?.State == ConnectorState.Paused,
-            ConnectBed.Patience);
+            ConnectHarness.TimeLimit);
     }
 
     /// <summary>Creates a user whose only permission is to read one topic.</summary>
-    public static async Task AddReaderAsync(this ClosedNode node, string user, string topic)
+    public static async Task AddReaderAsync(this SecuredNode node, string user, string topic)
     {
         await node.Administrator.Admin.SetPasswordAsync(user, node.Password);
         await node.Administrator.Admin.AddAccessAsync(
             [new(ResourceKind.Topic, topic, false, $"User:{user}", "*", AccessOperation.Read, true)]);
-        await Eventually.GetAsync(() => node.AskAsync(user, $"GET {TablesPath}/{topic}"), response => response.Status == 200);
+        await Eventually.GetAsync(() => node.RequestAsync(user, $"GET {TablesPath}/{topic}"), response => response.Status == 200);
     }
 
-    public static async Task<CliRun> QueryAsync(this ClosedNode node, string user, string sql, params string[] options)
+    public static async Task<CliRun> QueryAsync(this SecuredNode node, string user, string sql, params string[] options)
     {
         var folder = node.Process.Folder;
         var config = Path.Combine(folder, $"{user}.properties");

@@ -8,7 +8,7 @@ namespace ActorBroker.Connect.Tests.Catalogs;
 
 [Collection(nameof(CatalogNode))]
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class ExternalCatalogTests(ClosedNode node) : IAsyncLifetime
+public sealed class ExternalCatalogTests(SecuredNode node) : IAsyncLifetime
 {
     private static readonly HttpClient Http = new();
     private ChildProcess? _server;
@@ -60,7 +60,7 @@ public sealed class ExternalCatalogTests(ClosedNode node) : IAsyncLifetime
             "topics", "create", "sent", "-b", kafka, "--config", "table.enable=true", "table.commit.interval.ms=100")).Ok();
         (await CliRun.WithInputAsync("""{"n":7}""", "produce", "sent", "-b", kafka)).Ok();
 
-        await Eventually.GetAsync(() => Http.GetStringAsync(new Uri(url, "rows/sent")), rows => rows == "[[7, null]]", ConnectBed.Patience);
+        await Eventually.GetAsync(() => Http.GetStringAsync(new Uri(url, "rows/sent")), rows => rows == "[[7, null]]", ConnectHarness.TimeLimit);
     }
 
     private async Task<Uri> StartServerAsync()

@@ -7,7 +7,7 @@ using ActorBroker.Tables.Catalogs;
 namespace ActorBroker.Connect.Tests.Catalogs;
 
 /// <summary>SQL over topics that have no table.</summary>
-public sealed class QueryTests(SharedBed shared) : IClassFixture<SharedBed>, IDisposable
+public sealed class QueryTests(SharedHarness shared) : IClassFixture<SharedHarness>, IDisposable
 {
     private readonly TemporaryFolder _cache = new();
 
@@ -17,14 +17,14 @@ public sealed class QueryTests(SharedBed shared) : IClassFixture<SharedBed>, IDi
     public async Task Results_are_a_table_CSV_or_JSON_and_records_that_do_not_fit_are_reported()
     {
         const string Sql = "select item, sum(\"it's \"\"n\"\"\") total from Sales group by 1 order by 1; -- by item";
-        await shared.Bed.Client.Admin.CreateTopicAsync(new NewTopic("sales", 2));
+        await shared.Harness.Client.Admin.CreateTopicAsync(new NewTopic("sales", 2));
         const string Records = """
             {"item":"tea, \u001b","it's \"n\"":2}
             {"item":"milk","it's \"n\"":30}
             {"item":"tea, \u001b","it's \"n\"":5}
             not JSON
             """;
-        (await CliRun.WithInputAsync(Records, "produce", "sales", "-b", shared.Bed.Node.Bootstrap)).Ok();
+        (await CliRun.WithInputAsync(Records, "produce", "sales", "-b", shared.Harness.Node.Bootstrap)).Ok();
 
         var table = (await QueryAsync(Sql)).Ok();
 
@@ -46,8 +46,8 @@ public sealed class QueryTests(SharedBed shared) : IClassFixture<SharedBed>, IDi
     [Fact]
     public async Task Since_keeps_the_rows_from_that_instant_on()
     {
-        await shared.Bed.Client.Admin.CreateTopicAsync(new NewTopic("dated", Configs: ConnectBed.Settings("retention.ms=-1")));
-        await using var producer = shared.Bed.Client.CreateProducer<string, string>();
+        await shared.Harness.Client.Admin.CreateTopicAsync(new NewTopic("dated", Configs: ConnectHarness.Settings("retention.ms=-1")));
+        await using var producer = shared.Harness.Client.CreateProducer<string, string>();
         foreach (var time in (string[])["2024-05-01T12:00:00Z", "2024-05-02T11:59:59Z", "2024-05-02T12:00:00Z", "2024-05-03T01:00:00Z"])
         {
             var timestamp = DateTimeOffset.Parse(time, CultureInfo.InvariantCulture);
@@ -103,5 +103,5 @@ public sealed class QueryTests(SharedBed shared) : IClassFixture<SharedBed>, IDi
             CancellationToken.None);
     }
 
-    private Task<CliRun> QueryAsync(params string[] arguments) => CatalogNode.QueryAsync(shared.Bed.Node.Bootstrap, _cache.Path, arguments);
+    private Task<CliRun> QueryAsync(params string[] arguments) => CatalogNode.QueryAsync(shared.Harness.Node.Bootstrap, _cache.Path, arguments);
 }

@@ -8,7 +8,7 @@ namespace ActorBroker.Connect.Tests.Catalogs;
 
 [Collection(nameof(CatalogNode))]
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class RestCatalogTests(ClosedNode node)
+public sealed class RestCatalogTests(SecuredNode node)
 {
     [SkippableFact]
     public async Task PyIceberg_needs_only_the_URL_and_a_user_and_sees_only_that_users_tables()
@@ -37,7 +37,7 @@ public sealed class RestCatalogTests(ClosedNode node)
     [InlineData(null, "POST /iceberg/v1/oauth/tokens", 400, "unsupported_grant_type")]
     public async Task Errors_have_the_status_and_type_that_Iceberg_clients_expect(string? user, string request, int status, string text)
     {
-        var response = await node.AskAsync(user, request);
+        var response = await node.RequestAsync(user, request);
 
         Assert.Equal(status, response.Status);
         Assert.Contains(text, response.Body, StringComparison.Ordinal);
@@ -55,35 +55,35 @@ public sealed class RestCatalogTests(ClosedNode node)
         Assert.Equal(400, (await ReadAsync(other, 1)).Status);
         Assert.Equal(400, (await ReadAsync($"{own.Split("/metadata/")[0]}/../../{other.Split("/tables/")[^1]}", 1)).Status);
         await node.Administrator.Admin.DeleteTopicAsync("files-own");
-        await Eventually.GetAsync(() => node.AskAsync("admin", $"GET {TablesPath}/files-own"), response => response.Status == 404);
+        await Eventually.GetAsync(() => node.RequestAsync("admin", $"GET {TablesPath}/files-own"), response => response.Status == 404);
         await node.Administrator.Admin.CreateTopicAsync(new NewTopic("files-own"));
-        Assert.Equal(404, (await node.AskAsync("admin", $"GET {TablesPath}/files-own")).Status);
+        Assert.Equal(404, (await node.RequestAsync("admin", $"GET {TablesPath}/files-own")).Status);
 
         Task<(int Status, string Body)> ReadAsync(string url, int length) =>
-            node.AskAsync("admin", $"GET {TablesPath}/files-own/file?url={Uri.EscapeDataString(url)}&position=0&length={length}");
+            node.RequestAsync("admin", $"GET {TablesPath}/files-own/file?url={Uri.EscapeDataString(url)}&position=0&length={length}");
 
         async Task<string> MetadataUrlAsync(string topic) =>
-            (string)JsonNode.Parse((await node.AskAsync("admin", $"GET {TablesPath}/{topic}")).Body)!["metadata-location"]!;
+            (string)JsonNode.Parse((await node.RequestAsync("admin", $"GET {TablesPath}/{topic}")).Body)!["metadata-location"]!;
     }
 
     [Fact]
     public async Task A_token_is_renewable_opens_only_the_catalog_and_ends_with_the_password()
     {
-        const string Login = "grant_type=client_credentials&client_id=engine&client_secret=";
+        const string Authentication = "grant_type=client_credentials&client_id=engine&client_secret=";
         await node.Administrator.Admin.SetPasswordAsync("engine", "first-password");
-        var issued = await Eventually.GetAsync(() => RequestAsync($"{Login}first-password"), response => response.Status == 200);
+        var issued = await Eventually.GetAsync(() => RequestAsync($"{Authentication}first-password"), response => response.Status == 200);
         var renewed = await RequestAsync(
             $"grant_type=urn:ietf:params:oauth:grant-type:token-exchange&subject_token={TokenIn(issued.Body)}");
         using var http = new HttpClient { DefaultRequestHeaders = { Authorization = new("Bearer", TokenIn(renewed.Body)) } };
 
-        Assert.Equal(401, (await RequestAsync($"{Login}wrong")).Status);
+        Assert.Equal(401, (await RequestAsync($"{Authentication}wrong")).Status);
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.Unauthorized), (await StatusAsync(TablesPath), await StatusAsync("/subjects")));
         await node.Administrator.Admin.SetPasswordAsync("engine", "second-password");
         await Eventually.GetAsync(() => StatusAsync(TablesPath), status => status == HttpStatusCode.Unauthorized);
 
         static string TokenIn(string body) => (string)JsonNode.Parse(body)!["access_token"]!;
 
-        Task<(int Status, string Body)> RequestAsync(string form) => node.AskAsync(null, "POST /iceberg/v1/oauth/tokens", form);
+        Task<(int Status, string Body)> RequestAsync(string form) => node.RequestAsync(null, "POST /iceberg/v1/oauth/tokens", form);
 
         async Task<HttpStatusCode> StatusAsync(string path)
         {

@@ -5,7 +5,7 @@ namespace ActorBroker.Connect.Tests.Catalogs;
 
 [Collection(nameof(CatalogNode))]
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class TableQueryTests(ClosedNode node)
+public sealed class TableQueryTests(SecuredNode node)
 {
     [Fact]
     public async Task Every_query_sees_each_record_once_while_the_table_commits()
@@ -70,8 +70,8 @@ public sealed class TableQueryTests(ClosedNode node)
         string[] command =
             [tool, "-b", node.Bootstrap, "query", "-F", $"{node.Process.Folder}/client.properties", "--cache", node.Process.Folder];
 
-        var done = await ChildProcess.RunAsync("dotnet", [.. command, "--json", "select n + 1 m from \"by-process\""], ConnectBed.Patience);
-        var refused = await ChildProcess.RunAsync("dotnet", [.. command, "drop table orders"], ConnectBed.Patience);
+        var done = await ChildProcess.RunAsync("dotnet", [.. command, "--json", "select n + 1 m from \"by-process\""], ConnectHarness.TimeLimit);
+        var refused = await ChildProcess.RunAsync("dotnet", [.. command, "drop table orders"], ConnectHarness.TimeLimit);
 
         Assert.Equal((0, """{"m":42}""", 2), (done.ExitCode, done.Output.Trim(), refused.ExitCode));
     }

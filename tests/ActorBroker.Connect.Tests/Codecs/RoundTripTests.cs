@@ -5,7 +5,7 @@ using ActorBroker.Connect.Rows;
 namespace ActorBroker.Connect.Tests.Codecs;
 
 /// <summary>Rows go through the built-in registry in each format, and come back with their types.</summary>
-public sealed class RoundTripTests(SharedBed shared) : IClassFixture<SharedBed>
+public sealed class RoundTripTests(SharedHarness shared) : IClassFixture<SharedHarness>
 {
     private static readonly (DataType Type, string Values)[] Samples =
     [
@@ -35,7 +35,7 @@ public sealed class RoundTripTests(SharedBed shared) : IClassFixture<SharedBed>
         new($"list{i}", DataType.Array(each.Type)), new($"List_{i}", DataType.Array(each.Type.OrNull()).OrNull()),
     }));
 
-    private readonly RecordCodecs _codecs = new(shared.Bed.Client);
+    private readonly RecordCodecs _codecs = new(shared.Harness.Client);
 
     public static TheoryData<string> Formats => [.. Enum.GetNames<SchemaFormat>()];
 

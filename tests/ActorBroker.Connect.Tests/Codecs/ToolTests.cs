@@ -18,7 +18,7 @@ namespace ActorBroker.Connect.Tests.Codecs;
 /// <summary>The codecs, through <c>produce</c> and <c>consume</c>, against Confluent's serializers and Google's Protobuf.</summary>
 /// <remarks>Single quotes stand for double ones.</remarks>
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class ToolTests(SharedBed shared) : IClassFixture<SharedBed>, IAsyncLifetime
+public sealed class ToolTests(SharedHarness shared) : IClassFixture<SharedHarness>, IAsyncLifetime
 {
     private readonly string _topic = $"t{Guid.NewGuid():N}";
     private WebServer _server = null!;
@@ -29,16 +29,16 @@ public sealed class ToolTests(SharedBed shared) : IClassFixture<SharedBed>, IAsy
 
     public async Task InitializeAsync()
     {
-        var registry = new SchemaRegistry(shared.Bed.System);
-        _server = await WebServer.StartAsync(asked =>
+        var registry = new SchemaRegistry(shared.Harness.System);
+        _server = await WebServer.StartAsync(request =>
         {
-            var target = $"{asked.Target[1..]}?".Split('?');
+            var target = $"{request.Target[1..]}?".Split('?');
             var query = HttpUtility.ParseQueryString(target[1]);
-            var answer = registry.AnswerAsync(
-                new(asked.Method, target[0].Split('/'), query.Get, Encoding.UTF8.GetBytes(asked.Body)), default);
-            return new(answer.Result.Status, answer.Result.Body);
+            var response = registry.AnswerAsync(
+                new(request.Method, target[0].Split('/'), query.Get, Encoding.UTF8.GetBytes(request.Body)), default);
+            return new(response.Result.Status, response.Result.Body);
         });
-        await shared.Bed.ProduceAsync(_topic);
+        await shared.Harness.ProduceAsync(_topic);
     }
 
     public async Task DisposeAsync()
@@ -57,7 +57,7 @@ public sealed class ToolTests(SharedBed shared) : IClassFixture<SharedBed>, IAsy
             new("price", DataType.Decimal(9, 2)), new("id", DataType.Of(DataKind.Uuid)), new("day", DataType.Of(DataKind.Date)),
             new("at", DataType.Of(DataKind.TimestampTz).OrNull()), new("time", DataType.Of(DataKind.Time)),
             new("sizes", DataType.Array(DataType.Of(DataKind.Int16).OrNull())));
-        var encoder = await new RecordCodecs(shared.Bed.Client).RegisterAsync($"{_topic}-value", SchemaFormat.Avro, type, default);
+        var encoder = await new RecordCodecs(shared.Harness.Client).RegisterAsync($"{_topic}-value", SchemaFormat.Avro, type, default);
         var bytes = encoder.Encode(
             new object[] { new DecimalValue("-1.29"), id, DateOnly.FromDateTime(at), at, at.TimeOfDay, new object?[] { 3L, null } });
 
@@ -125,7 +125,7 @@ public sealed class ToolTests(SharedBed shared) : IClassFixture<SharedBed>, IAsy
     [Fact]
     public async Task Confluents_JSON_has_its_types_and_Confluent_validates_ours()
     {
-        var (codecs, order) = (new RecordCodecs(shared.Bed.Client), new Order(0.10m, DateTimeOffset.UnixEpoch, Guid.Empty, [1]));
+        var (codecs, order) = (new RecordCodecs(shared.Harness.Client), new Order(0.10m, DateTimeOffset.UnixEpoch, Guid.Empty, [1]));
         var (type, value) =
             (await codecs.DecodeAsync(await new JsonSerializer<Order>(Registry).SerializeAsync(order, Context), default))!.Value;
         Assert.Equal("row<Price decimal?, At timestamptz?, Id uuid?, Sizes array<int32>?>", type.ToString());
@@ -140,7 +140,7 @@ public sealed class ToolTests(SharedBed shared) : IClassFixture<SharedBed>, IAsy
         const string Json = "{'a':[{'b':1,'c':[2]}],'d':'x'}";
         (await ProduceAsync(
             Json, Save("json", "{'properties':{'a':{'type':'array','items':{'properties':{'b':{'type':'integer'}}}}}}"))).Ok();
-        var (type, value) = (await new RecordCodecs(shared.Bed.Client).DecodeAsync(await StoredAsync(), default))!.Value;
+        var (type, value) = (await new RecordCodecs(shared.Harness.Client).DecodeAsync(await StoredAsync(), default))!.Value;
         Assert.Equal(Json, RowJson.ToJson(type, value).Replace('"', '\''));
     }
 
@@ -148,7 +148,7 @@ public sealed class ToolTests(SharedBed shared) : IClassFixture<SharedBed>, IAsy
     [InlineData("avsc", "{'type':'record','name':'R','fields':[{'name':'n','type':'int'}]}")]
     [InlineData("proto", "syntax = 'proto3'; message R { int32 n = 1; }")]
     [InlineData("json", "{'properties':{'n':{'type':'integer'}},'additionalProperties':false}")]
-    public async Task Keys_tombstones_and_CSV_are_encoded_and_a_misfit_is_named(string extension, string text)
+    public async Task Keys_tombstones_and_CSV_are_encoded_and_a_type_mismatch_names_its_field(string extension, string text)
     {
         var file = Save(extension, text);
         (await ProduceAsync("{'n':1}|NULL", file, "--key-schema", file, "--key-separator", "|", "--null-value", "NULL")).Ok();
@@ -165,7 +165,7 @@ public sealed class ToolTests(SharedBed shared) : IClassFixture<SharedBed>, IAsy
     {
         var id = await RegisterAsync(_topic, SchemaType.Avro, schema);
         byte[] record = [0, 0, 0, 0, (byte)id, .. Enumerable.Repeat(filler, count), 0];
-        await using (var producer = shared.Bed.Client.CreateProducer<byte[], byte[]>()) await producer.SendAsync(new(_topic, null, record));
+        await using (var producer = shared.Harness.Client.CreateProducer<byte[], byte[]>()) await producer.SendAsync(new(_topic, null, record));
 
         var run = (await RunAsync("", "consume", "--decode", "--format", "%v")).Ok();
 
@@ -179,13 +179,13 @@ public sealed class ToolTests(SharedBed shared) : IClassFixture<SharedBed>, IAsy
 
     private string Save(string extension, string schema)
     {
-        var path = Path.Combine(shared.Bed.Folder, $"{_topic}.{extension}");
+        var path = Path.Combine(shared.Harness.Folder, $"{_topic}.{extension}");
         File.WriteAllText(path, schema.Replace('\'', '"'));
         return path;
     }
 
     private Task<CliRun> RunAsync(string input, string command, params string[] options) =>
-        CliRun.WithInputAsync(input.Replace('\'', '"'), [command, _topic, "--bootstrap", shared.Bed.Node.Bootstrap, .. options]);
+        CliRun.WithInputAsync(input.Replace('\'', '"'), [command, _topic, "--bootstrap", shared.Harness.Node.Bootstrap, .. options]);
 
     private Task<CliRun> ProduceAsync(string input, string schema, params string[] options) =>
         RunAsync(input, "produce", ["--value-schema", schema, .. options]);

@@ -53,7 +53,7 @@ public sealed class FileFormTests : IDisposable
     [InlineData("a.csv", "\uFEFFtown\nKöln\n", "{'town':'Köln'}", "encoding=windows-1252")]
     [InlineData("a.json", "[\n{'a':[\n{'b':'}\\''}\n]}\n]", @"{'a':[{'b':'}\''}]}")]
     [InlineData("a.log", "10%\r20%\ndone\n", "10%\r20% done")]
-    public async Task Content_is_not_mistaken_for_form(string name, string content, string rows, params string[] settings) =>
+    public async Task Content_is_not_mistaken_for_a_header_or_separator(string name, string content, string rows, params string[] settings) =>
         Assert.Equal(rows, await ReadAsync(Save(name, content, null, settings)));
 
     [Theory]
@@ -66,7 +66,7 @@ public sealed class FileFormTests : IDisposable
         Assert.Matches(message, await Save(name, content).ErrorAsync());
 
     [Fact]
-    public async Task A_code_page_is_asked_for_and_used()
+    public async Task Non_UTF8_file_requires_the_encoding_setting()
     {
         var cyrillic = CodePagesEncodingProvider.Instance.GetEncoding(1251);
         Assert.Contains("with the setting encoding", await Save("a.csv", "град\nСофия\n", cyrillic).ErrorAsync());

@@ -18,9 +18,9 @@ public sealed class FileSourceTests : IDisposable
     {
         var source = Source("a.csv", ["last-line=wait", .. settings]);
         List<string> read = [];
-        foreach (var letter in Encoding.UTF8.GetBytes(content))
+        foreach (var next in Encoding.UTF8.GetBytes(content))
         {
-            File.AppendAllBytes(PathOf("a.csv"), [letter]);
+            File.AppendAllBytes(PathOf("a.csv"), [next]);
             read.AddRange(await source.NextAsync());
         }
 
@@ -34,7 +34,7 @@ public sealed class FileSourceTests : IDisposable
     [InlineData("a.csv", "a\n\"1\"2\n3\n", "out of place")]
     [InlineData("a.jsonl", "\r\n{oh\n{\"a\":\"3\"}", "not a JSON object")]
     [InlineData("a.jsonl", "\r\n{}\n{\"a\":\"3\"}", "no field a")]
-    public async Task A_bad_line_spoils_no_other(string name, string content, string reason)
+    public async Task Bad_line_is_rejected_without_affecting_other_lines(string name, string content, string reason)
     {
         Append(name, content);
         var source = Source(".", "key=a");
@@ -83,7 +83,7 @@ public sealed class FileSourceTests : IDisposable
     [InlineData("app.log", 1)]
     [InlineData("*.log", 2)]
     [InlineData(".", 3)]
-    public async Task Each_line_comes_once_and_in_order_whenever_it_looks_during_rotations(string from, int seed)
+    public async Task Lines_are_read_once_and_in_order_when_scans_race_with_rotations(string from, int seed)
     {
         var (source, random) = (Source(from), new Random(seed));
         List<string> written = [], read = [];
@@ -112,7 +112,7 @@ public sealed class FileSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task A_copy_that_lacks_the_last_lines_is_not_read_again_nor_is_the_hole_of_the_original()
+    public async Task Copytruncate_repeats_no_lines_and_skips_the_sparse_hole()
     {
         var source = Source("app.log");
         Append("app.log", $"{new string('x', 5000)}\n");
@@ -124,7 +124,7 @@ public sealed class FileSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_not_there_or_not_allowed_is_told()
+    public async Task Missing_or_forbidden_path_is_reported()
     {
         Assert.Contains("outside of what connectors may use", await Source("../*").ErrorAsync());
         Assert.Contains("no folder", await Source("logs/*.log").ErrorAsync());
@@ -132,9 +132,9 @@ public sealed class FileSourceTests : IDisposable
     }
 
     [Fact]
-    public async Task A_growing_file_of_several_batches_gets_into_its_topic()
+    public async Task Growing_file_of_several_batches_is_produced_to_its_topic()
     {
-        await using var bed = await ConnectBed.StartAsync();
+        await using var bed = await ConnectHarness.StartAsync();
         var path = Path.Combine(bed.Folder, "users.csv");
         File.WriteAllLines(path, ["id;name", .. Enumerable.Range(0, 21_000).Select(id => $"{id};Ada"), "bad"]);
         await bed.CreateAsync("users", "files", "from=users.csv", "topic=users", "key=id");

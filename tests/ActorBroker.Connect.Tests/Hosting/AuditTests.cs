@@ -4,14 +4,14 @@ using ActorBroker.Messages;
 namespace ActorBroker.Connect.Tests.Hosting;
 
 /// <summary>The audit log of a secured node records each event, even if a client tries to evade it.</summary>
-[Collection(nameof(ClosedNode))]
+[Collection(nameof(SecuredNode))]
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class AuditTests(ClosedNode node)
+public sealed class AuditTests(SecuredNode node)
 {
     private BrokerAdmin Admin => node.Administrator.Admin;
 
     [Fact]
-    public async Task A_change_does_not_hide_behind_others_and_too_many_are_not_made()
+    public async Task Every_ACL_of_a_large_request_is_audited_and_an_oversized_request_is_rejected()
     {
         await Admin.AddAccessAsync([.. Padding(30), Rule("needle")]);
         await node.AuditedAsync("admin", "may Read Topic needle");
@@ -26,7 +26,7 @@ public sealed class AuditTests(ClosedNode node)
     }
 
     [Fact]
-    public async Task Settings_are_taken_down_with_their_values_but_for_those_that_may_be_secrets()
+    public async Task Settings_are_audited_with_their_values_except_possible_secrets()
     {
         await Admin.CreateTopicAsync(new NewTopic("noted", Configs: new Dictionary<string, string> { ["retention.ms"] = "12345678" }));
         await Assert.ThrowsAnyAsync<BrokerException>(() => Admin.AlterConfigsAsync("noted", new Dictionary<string, string> { ["ssl.key.password"] = "sesame" }));
@@ -36,14 +36,14 @@ public sealed class AuditTests(ClosedNode node)
     }
 
     [Fact]
-    public async Task Refused_reads_are_taken_down()
+    public async Task Denied_reads_are_audited()
     {
         await Admin.CreateTopicAsync(new NewTopic("shop-unread"));
         await using var consumer = node.ClientOf("shop").CreateConsumer<string, string>(new());
         consumer.Assign([new TopicPartitionStart(new("shop-unread", 0), Start.Earliest)]);
 
         await Assert.ThrowsAnyAsync<BrokerException>(async () => await consumer.FirstAsync());
-        Assert.Equal(403, (await node.AskAsync("shop", "GET /metrics")).Status);
+        Assert.Equal(403, (await node.RequestAsync("shop", "GET /metrics")).Status);
 
         await node.AuditedAsync("shop", "\"action\":\"Fetch\",\"what\":\"Read Topic shop-unread\",\"allowed\":false");
         await node.AuditedAsync("shop", "\"action\":\"Metrics\"");
@@ -54,9 +54,9 @@ public sealed class AuditTests(ClosedNode node)
     [InlineData("DELETE /api/v1/topics/unknown", null, 401, "DELETE /api/v1/topics/unknown")]
     [InlineData("GET /metrics", null, 401, "GET /metrics")]
     [InlineData("GET /subjects/forged", "https://elsewhere.example", 403, "GET /subjects/forged")]
-    public async Task Strangers_who_try_no_login_are_taken_down(string line, string? origin, int status, string entry)
+    public async Task Unauthenticated_HTTP_requests_are_audited(string line, string? origin, int status, string entry)
     {
-        Assert.Equal(status, (await node.AskAsync(user: null, line, origin: origin)).Status);
+        Assert.Equal(status, (await node.RequestAsync(user: null, line, origin: origin)).Status);
 
         await node.AuditedAsync("ANONYMOUS", entry);
     }
@@ -64,7 +64,7 @@ public sealed class AuditTests(ClosedNode node)
     [Theory]
     [InlineData(null, "it has not authenticated")]
     [InlineData("shop", "there is no mechanism PLAIN")]
-    public async Task Who_comes_to_the_Kafka_port_without_a_login_that_it_offers_is_taken_down(string? user, string entry)
+    public async Task Kafka_client_without_a_supported_SASL_mechanism_is_audited(string? user, string entry)
     {
         await Assert.ThrowsAnyAsync<BrokerException>(() => node.ClientOf(user, "PLAIN").Admin.ListTopicsAsync(timeout: TimeSpan.FromSeconds(5)));
 
@@ -72,17 +72,17 @@ public sealed class AuditTests(ClosedNode node)
     }
 
     [Fact]
-    public async Task A_password_is_not_tried_unseen_at_the_health_check()
+    public async Task Authentication_at_the_health_check_is_audited()
     {
-        await node.AskAsync("guesser", "GET /health");
-        await node.AskAsync("shop", "GET /health");
+        await node.RequestAsync("guesser", "GET /health");
+        await node.RequestAsync("shop", "GET /health");
 
         await node.AuditedAsync("guesser", "wrong user or password");
         await node.AuditedAsync("shop", "\"action\":\"Login\",\"what\":\"Basic\",\"allowed\":true");
     }
 
     [Fact]
-    public async Task No_default_of_the_cluster_reaches_its_topic()
+    public async Task Audit_topic_does_not_inherit_cluster_defaults()
     {
         await Eventually.GetAsync(() => Admin.FindTopicAsync("__audit"), topic => topic is not null);
 
@@ -92,7 +92,7 @@ public sealed class AuditTests(ClosedNode node)
     }
 
     [Fact]
-    public async Task An_administrator_of_the_settings_is_not_given_a_password_that_would_not_count()
+    public async Task Password_of_a_configured_administrator_cannot_be_changed_through_the_API()
     {
         var refused = await Assert.ThrowsAnyAsync<BrokerException>(() => Admin.SetPasswordAsync("admin", "another"));
 

@@ -6,9 +6,9 @@ using Confluent.SchemaRegistry.Serdes;
 namespace ActorBroker.Connect.Tests.Hosting;
 
 /// <summary>Uses Confluent's unmodified client and serializers. Writers and readers share no cache.</summary>
-[Collection(nameof(ClosedNode))]
+[Collection(nameof(SecuredNode))]
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class HostedRegistryTests(ClosedNode node)
+public sealed class HostedRegistryTests(SecuredNode node)
 {
     private const string OrderSchema = """
         { "namespace": "shop", "name": "Order", "type": "record", "doc": "What is bought.", "fields": [
@@ -20,7 +20,7 @@ public sealed class HostedRegistryTests(ClosedNode node)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Avro_goes_there_and_back(bool registersItself)
+    public async Task Avro_round_trips(bool registersItself)
     {
         using CachedSchemaRegistryClient writing = ClientOf("shop"), reading = ClientOf("shop");
         var context = new SerializationContext(MessageComponentType.Value, $"shop-avro-{registersItself}");
@@ -36,7 +36,7 @@ public sealed class HostedRegistryTests(ClosedNode node)
     }
 
     [Fact]
-    public async Task Json_goes_there_and_back_and_its_type_may_only_grow()
+    public async Task Json_round_trips_and_an_incompatible_type_is_rejected()
     {
         using CachedSchemaRegistryClient writing = ClientOf("shop"), reading = ClientOf("shop");
         var context = new SerializationContext(MessageComponentType.Value, "shop-json");
@@ -51,7 +51,7 @@ public sealed class HostedRegistryTests(ClosedNode node)
     }
 
     [Fact]
-    public async Task A_subject_has_the_rights_of_its_topic()
+    public async Task Subject_is_authorized_by_the_ACLs_of_its_topic()
     {
         const string Subject = "wages/100%2F ü-value";
         using CachedSchemaRegistryClient wide = ClientOf("wide"), shop = ClientOf("shop");
@@ -68,7 +68,7 @@ public sealed class HostedRegistryTests(ClosedNode node)
         Assert.Equal(40301, await ErrorOfAsync(shop.RegisterSchemaAsync(Subject, schema)));
         Assert.Equal(40301, await ErrorOfAsync(shop.UpdateCompatibilityAsync(Compatibility.None, "shop-json-value")));
         Assert.Equal(40301, await ErrorOfAsync(wide.UpdateCompatibilityAsync(Compatibility.None)));
-        Assert.Equal(403, (await node.AskAsync("shop", "DELETE /subjects/shop-json-value")).Status);
+        Assert.Equal(403, (await node.RequestAsync("shop", "DELETE /subjects/shop-json-value")).Status);
         await node.AuditedAsync("wide", "add a version of wages");
         await node.AuditedAsync("shop", "Delete Topic shop-json");
     }
@@ -84,11 +84,11 @@ public sealed class HostedRegistryTests(ClosedNode node)
     [InlineData("POST /subjects//versions", 422, """{"error_code":42208,""")]
     public async Task Routes_authenticate_first_and_keep_their_responses(string line, int status, string start)
     {
-        var response = await node.AskAsync("wide", line);
+        var response = await node.RequestAsync("wide", line);
 
         Assert.Equal(status, response.Status);
         Assert.StartsWith(start, response.Body, StringComparison.Ordinal);
-        Assert.Equal(401, (await node.AskAsync(null, line)).Status);
+        Assert.Equal(401, (await node.RequestAsync(null, line)).Status);
     }
 
     private static async Task<int> ErrorOfAsync(Task attempt) => (await Assert.ThrowsAsync<SchemaRegistryException>(() => attempt)).ErrorCode;

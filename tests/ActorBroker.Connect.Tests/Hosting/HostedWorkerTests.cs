@@ -4,23 +4,23 @@ using ActorBroker.Node.Tests;
 
 namespace ActorBroker.Connect.Tests.Hosting;
 
-[Collection(nameof(ClosedNode))]
+[Collection(nameof(SecuredNode))]
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class HostedWorkerTests(ClosedNode node)
+public sealed class HostedWorkerTests(SecuredNode node)
 {
     [Fact]
-    public async Task A_node_begins_to_work_with_the_first_connector()
+    public async Task Node_starts_its_worker_for_the_first_connector()
     {
         var catalog = new ConnectorCatalog(node.Administrator);
         Assert.Null(await node.Administrator.Admin.FindTopicAsync(catalog.Descriptions.Name));
         Assert.Equal("node 1", await WorkerOfNewConnectorAsync(catalog));
-        var metrics = (await node.AskAsync("admin", "GET /metrics")).Body;
+        var metrics = (await node.RequestAsync("admin", "GET /metrics")).Body;
         Assert.Contains("actorbroker_connector_stuck{connector=", metrics, StringComparison.Ordinal);
         Assert.Contains("actorbroker_connector_alarm{connector=", metrics, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_worker_runs_without_a_broker_until_it_is_told_to_end()
+    public async Task Standalone_worker_runs_until_SIGTERM()
     {
         using var worker = NodeProcess.Start("connect", "--bootstrap", node.Bootstrap, "--config", node.ConfigFile, "--set", "actorbroker.connect.group=apart");
         Assert.Equal((await worker.ReadyAsync())["worker"], await WorkerOfNewConnectorAsync(new ConnectorCatalog(node.Administrator, "apart")));
@@ -29,17 +29,17 @@ public sealed class HostedWorkerTests(ClosedNode node)
     }
 
     [Fact]
-    public async Task An_unknown_setting_ends_the_start()
+    public async Task Unknown_setting_fails_startup()
     {
         using var wrong = NodeProcess.Start("--set", "actorbroker.connect.folder=x");
         Assert.Equal((1, "actorbroker-node: --set: actorbroker.connect.folder is unknown. There are: enabled, group, folders, secrets-folder, table-catalog."), await wrong.EndAsync());
     }
 
     [Fact]
-    public async Task Rights_on_all_topics_do_not_reach_those_of_connectors_and_schemas()
+    public async Task Wildcard_ACLs_do_not_cover_connector_and_schema_topics()
     {
         var wide = node.ClientOf("wide");
-        await node.AskAsync("admin", "GET /subjects");
+        await node.RequestAsync("admin", "GET /subjects");
         await wide.Admin.CreateTopicAsync(new("__connections"));
         await using var producer = wide.CreateProducer<string, string>();
         await using var fencing = wide.CreateProducer<string, string>(new() { TransactionalId = "__connect.main.x" });
@@ -55,8 +55,8 @@ public sealed class HostedWorkerTests(ClosedNode node)
 
     private static async Task<string> WorkerOfNewConnectorAsync(ConnectorCatalog catalog)
     {
-        await catalog.PutAsync(new("first", "of-no-kind", ConnectBed.Settings()));
-        await Eventually.TrueAsync(async () => (await catalog.ReadStatusesAsync()).ContainsKey("first"), ConnectBed.Patience);
+        await catalog.PutAsync(new("first", "of-no-kind", ConnectHarness.Settings()));
+        await Eventually.TrueAsync(async () => (await catalog.ReadStatusesAsync()).ContainsKey("first"), ConnectHarness.TimeLimit);
         return (await catalog.ReadStatusesAsync())["first"]!.Worker;
     }
 }

@@ -27,8 +27,8 @@ public sealed class SlowPeerTests
             ],
             [.. Arguments, "--set", $"broker.traces.endpoint=http://{traces.Address}", "--set", "broker.traces.protocol=http"]);
         var ready = await node.ReadyAsync();
-        await using var bed = new ConnectBed(ready["kafka"]);
-        using var http = new HttpClient { BaseAddress = new($"http://{ready["http"]}"), Timeout = ConnectBed.Patience };
+        await using var bed = new ConnectHarness(ready["kafka"]);
+        using var http = new HttpClient { BaseAddress = new($"http://{ready["http"]}"), Timeout = ConnectHarness.TimeLimit };
         using var record = new StringContent("""{"id":1}""");
         const string Traced = "/topics/orders?key=1&header=traceparent:00-01000000000000000100000000000000-b7ad6b7169203331-01";
         (await http.PostAsync(new Uri(Traced, UriKind.Relative), record)).EnsureSuccessStatusCode();
@@ -45,7 +45,7 @@ public sealed class SlowPeerTests
         await Task.WhenAll(Enumerable.Range(0, PoolThreads).Select(number => bed.CreateAsync($"lake-{number}", "lake", lake)));
         await s3.BeginResponsesAsync(PoolThreads);
 
-        await bed.ProduceAsync("probe", ("key", "value")).WaitAsync(ConnectBed.Patience);
+        await bed.ProduceAsync("probe", ("key", "value")).WaitAsync(ConnectHarness.TimeLimit);
         Assert.Single(await bed.ReadAsync("probe", 1));
         Assert.Equal(HttpStatusCode.OK, (await http.GetAsync(new Uri("/health/ready", UriKind.Relative))).StatusCode);
     }
@@ -65,7 +65,7 @@ public sealed class SlowPeerTests
                 await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(head + new string('x', 10_000)));
                 using var response = new StreamReader(client.GetStream());
                 return await response.ReadLineAsync();
-            })).WaitAsync(ConnectBed.Patience);
+            })).WaitAsync(ConnectHarness.TimeLimit);
 
             Assert.Equal("HTTP/1.1 429 Too Many Requests", await first);
         }

@@ -8,10 +8,10 @@ public sealed class PollSourceTests
     private const string One = """{"id":1}""", Two = """{"id":2}""", Three = """{"id":3}""";
 
     [Fact]
-    public async Task Of_a_list_only_what_is_new_comes_and_its_etag_is_sent()
+    public async Task Only_new_items_are_produced_and_the_etag_is_sent()
     {
         var (tag, body) = ("W/\"1\"", $"[{One}, 7]");
-        await using var server = await WebServer.StartAsync(asked => asked.Headers.GetValueOrDefault("If-None-Match") == tag ? new(304) : new(200, body, ("ETag", tag)));
+        await using var server = await WebServer.StartAsync(request => request.Headers.GetValueOrDefault("If-None-Match") == tag ? new(304) : new(200, body, ("ETag", tag)));
         var source = Poll(server);
         Assert.Equal([One], await source.NextAsync());
         Assert.Empty(await source.NextAsync());
@@ -25,7 +25,7 @@ public sealed class PollSourceTests
     public async Task Pages_are_followed_and_the_last_one_may_grow()
     {
         var last = Two;
-        await using var server = await WebServer.StartAsync(asked => new(200, asked.Target == "/?size=2&cursor=a%26b"
+        await using var server = await WebServer.StartAsync(request => new(200, request.Target == "/?size=2&cursor=a%26b"
             ? $$"""{ "data": { "all": [{{last}}] }, "next": null }"""
             : $$"""{ "data": { "all": [{{One}}] }, "next": "a&b" }"""));
         var source = Poll(server, "items=data.all", "cursor=next");
@@ -36,9 +36,9 @@ public sealed class PollSourceTests
     }
 
     [Fact]
-    public async Task The_item_that_is_the_cursor_does_not_come_twice()
+    public async Task Cursor_item_is_not_produced_twice()
     {
-        await using var server = await WebServer.StartAsync(asked => new(200, asked.Target == "/?size=2&since=2" ? $"[{Two},{Three}]" : $"[{One},{Two}]"));
+        await using var server = await WebServer.StartAsync(request => new(200, request.Target == "/?size=2&since=2" ? $"[{Two},{Three}]" : $"[{One},{Two}]"));
         var source = Poll(server, "item-cursor=id", "cursor-parameter=since");
         Assert.Equal([One, Two], await source.NextAsync());
         Assert.Equal([Three], await source.NextAsync());
@@ -48,7 +48,7 @@ public sealed class PollSourceTests
     public async Task A_next_link_is_followed_on_the_same_server_only()
     {
         await using var other = await WebServer.StartAsync(_ => new(200, "[]"));
-        await using var server = await WebServer.StartAsync(asked => asked.Target == "/?size=2"
+        await using var server = await WebServer.StartAsync(request => request.Target == "/?size=2"
             ? new(200, $"[{One}]", ("Link", "</?page=9>; rel=\"last\", </?page=2>; rel=\"next\""))
             : new(200, $"[{Two}]", ("Link", $"<{other.Address}/>; rel=next")));
         var source = Poll(server, "cursor=header:Link");
@@ -61,8 +61,8 @@ public sealed class PollSourceTests
     public async Task Linked_pages_are_one_list_that_may_grow_at_either_end()
     {
         var (first, second) = (One, Two);
-        await using var server = await WebServer.StartAsync(asked =>
-            asked.Target == "/?size=2" ? new(200, $"[{first}]", ("Link", "</?page=2>; rel=\"next\"")) : new(200, $"[{second}]"));
+        await using var server = await WebServer.StartAsync(request =>
+            request.Target == "/?size=2" ? new(200, $"[{first}]", ("Link", "</?page=2>; rel=\"next\"")) : new(200, $"[{second}]"));
         var source = Poll(server);
         Assert.Equal([One, Two], await source.NextAsync());
         (first, second) = (Three, $"{One},{Two}");
@@ -83,8 +83,8 @@ public sealed class PollSourceTests
     [Fact]
     public async Task A_connector_of_release_1_0_follows_links_only_on_request()
     {
-        await using var server = await WebServer.StartAsync(asked =>
-            asked.Target == "/?size=2" ? new(200, $"[{One}]", ("Link", "</?page=2>; rel=\"next\"")) : new(200, $"[{Two}]"));
+        await using var server = await WebServer.StartAsync(request =>
+            request.Target == "/?size=2" ? new(200, $"[{One}]", ("Link", "</?page=2>; rel=\"next\"")) : new(200, $"[{Two}]"));
         var (unchanged, paging) = (Poll(server), Poll(server, "pages-max=5"));
         unchanged.Positions["seen"] = paging.Positions["seen"] = "";
         Assert.Equal([One], await unchanged.NextAsync());
@@ -115,14 +115,14 @@ public sealed class PollSourceTests
     [InlineData(302, "", "key=id", "redirections are not followed")]
     [InlineData(503, "", "retries=1", "tried 2 times")]
     [InlineData(401, "who is open-sesame?", "headers.Authorization=Bearer open-sesame", "who is ***?")]
-    public async Task What_cannot_be_used_is_told(int status, string body, string setting, string told)
+    public async Task Unusable_response_fails_with_its_reason(int status, string body, string setting, string expected)
     {
         await using var server = await WebServer.StartAsync(_ => new(status, body, ("Location", "/elsewhere")));
-        Assert.Contains(told, await Poll(server, setting).ErrorAsync());
+        Assert.Contains(expected, await Poll(server, setting).ErrorAsync());
     }
 
     [Fact]
-    public async Task A_server_is_believed_by_the_authorities_that_are_named()
+    public async Task Server_certificate_is_verified_against_the_configured_authorities()
     {
         using var folder = new TemporaryFolder();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorBroker.Connect.Tests.Http;
 
 /// <param name="Target">Path and query.</param>
-internal sealed record Asked(string Method, string Target, Dictionary<string, string> Headers, string Body, long At);
+internal sealed record RecordedRequest(string Method, string Target, Dictionary<string, string> Headers, string Body, long At);
 
 /// <param name="Status">0 aborts the connection.</param>
 internal sealed record Reply(int Status, string Body = "", params (string Name, string Value)[] Headers);
@@ -19,9 +19,9 @@ internal sealed class WebServer(WebApplication app) : IAsyncDisposable
 {
     public string Address => app.Urls.Single();
 
-    public ConcurrentQueue<Asked> Requests { get; } = [];
+    public ConcurrentQueue<RecordedRequest> Requests { get; } = [];
 
-    public static async Task<WebServer> StartAsync(Func<Asked, Reply> answer, X509Certificate2? certificate = null)
+    public static async Task<WebServer> StartAsync(Func<RecordedRequest, Reply> respond, X509Certificate2? certificate = null)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, listener =>
@@ -34,9 +34,9 @@ internal sealed class WebServer(WebApplication app) : IAsyncDisposable
         {
             using var body = new StreamReader(http.Request.Body);
             var headers = http.Request.Headers.ToDictionary(header => header.Key, header => $"{header.Value}", StringComparer.OrdinalIgnoreCase);
-            var asked = new Asked(http.Request.Method, $"{http.Request.Path}{http.Request.QueryString}", headers, await body.ReadToEndAsync(), Stopwatch.GetTimestamp());
-            server.Requests.Enqueue(asked);
-            var reply = answer(asked);
+            var request = new RecordedRequest(http.Request.Method, $"{http.Request.Path}{http.Request.QueryString}", headers, await body.ReadToEndAsync(), Stopwatch.GetTimestamp());
+            server.Requests.Enqueue(request);
+            var reply = respond(request);
             if (reply.Status == 0) http.Abort();
             else http.Response.StatusCode = reply.Status;
             foreach (var (name, value) in reply.Headers) http.Response.Headers[name] = value;

@@ -13,7 +13,7 @@ public sealed class LakeSinkTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory, InlineData("parquet"), InlineData("jsonl")]
-    public Task It_conforms(string format) => Conformance.CheckSinkAsync(
+    public Task Sink_passes_the_conformance_check(string format) => Conformance.CheckSinkAsync(
         () => Sink("to=lake", $"format={format}"),
         () => Task.FromResult(string.Concat(Directory.GetFiles(_folder.Path, "*", SearchOption.AllDirectories).Order().Select(file => file + File.ReadAllText(file)))));
 
@@ -37,7 +37,7 @@ public sealed class LakeSinkTests : IDisposable
         var port = FreePorts.Take();
         var script = $$"""new (require('s3rver'))({ port: {{port}}, address: '127.0.0.1', directory: '{{_folder.Path}}', configureBuckets: [{ name: 'lake' }] }).run().then(() => console.log('listens'))""";
         await using var server = ChildProcess.Start("node", ["-e", script], environment: ClientPrograms.NodeEnvironment);
-        await Eventually.GetAsync(() => server.Output, said => said.Contains("listens", StringComparison.Ordinal), ConnectBed.Patience);
+        await Eventually.GetAsync(() => server.Output, output => output.Contains("listens", StringComparison.Ordinal), ConnectHarness.TimeLimit);
         await using var sink = Sink("to=s3://lake/raw", $"endpoint=http://127.0.0.1:{port}", "access-key=S3RVER", "secret-key=S3RVER", "format=jsonl", "by=hour");
 
         await sink.OpenAsync(default);

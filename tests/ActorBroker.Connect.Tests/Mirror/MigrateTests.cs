@@ -11,11 +11,11 @@ public sealed class MigrateTests
     [Fact]
     public async Task Plan_start_and_promote_bring_records_and_the_schemas_of_a_Confluent_registry()
     {
-        await using var there = await ConnectBed.StartAsync();
-        await using var here = await ConnectBed.StartAsync();
-        await there.ProduceAsync("orders", ("1", "a"), ("2", "b"));
-        await there.Client.Admin.SetPasswordAsync("shop", "a long password");
-        await there.ProduceAsync(
+        await using var sourceCluster = await ConnectHarness.StartAsync();
+        await using var targetCluster = await ConnectHarness.StartAsync();
+        await sourceCluster.ProduceAsync("orders", ("1", "a"), ("2", "b"));
+        await sourceCluster.Client.Admin.SetPasswordAsync("shop", "a long password");
+        await sourceCluster.ProduceAsync(
             "_schemas",
             ("""{"keytype":"NOOP","magic":0}""", null),
             Schema("orders-value", 3, 41, "int"),
@@ -25,33 +25,33 @@ public sealed class MigrateTests
             (Schema("erased-value", 1, 6, "float").Key, null),
             ("""{"keytype":"DELETE_SUBJECT","subject":"old-value"}""", """{"subject":"old-value","version":1}"""),
             ("""{"keytype":"CONFIG","subject":"orders-value"}""", """{"compatibilityLevel":"NONE"}"""));
-        string[] source = ["--from", there.Node.Bootstrap, "--topics", "orders"];
+        string[] source = ["--from", sourceCluster.Node.Bootstrap, "--topics", "orders"];
 
-        var plan = (await MigrateAsync(here, ["plan", .. source])).Ok().Output;
+        var plan = (await MigrateAsync(targetCluster, ["plan", .. source])).Ok().Output;
         Assert.Matches(@"orders +1 +2 +\d+ \w+ +ok", plan);
         Assert.Contains("not copied: the passwords of shop", plan);
-        Assert.Null(await here.Client.Admin.FindTopicAsync("orders"));
+        Assert.Null(await targetCluster.Client.Admin.FindTopicAsync("orders"));
 
-        Assert.Matches("orders +following +0", (await MigrateAsync(here, ["start", .. source, "--set", "interval=100ms"])).Ok().Output);
-        var promoted = (await MigrateAsync(here, "promote", "--quiet-period", "0")).Ok();
-        await here.ProduceAsync("orders", ("3", "c"));
+        Assert.Matches("orders +following +0", (await MigrateAsync(targetCluster, ["start", .. source, "--set", "interval=100ms"])).Ok().Output);
+        var promoted = (await MigrateAsync(targetCluster, "promote", "--quiet-period", "0")).Ok();
+        await targetCluster.ProduceAsync("orders", ("3", "c"));
 
         Assert.Matches("orders +promoted", promoted.Output);
         Assert.DoesNotContain("schema", promoted.Error);
-        Assert.Empty(await here.Catalog.ListAsync());
-        Assert.Equal(["0 a", "1 b", "2 c"], (await here.ReadAsync("orders", 3)).Select(record => $"{record.Offset} {record.Value}"));
-        Assert.Equal("""["orders-value"]""", await RegistryAsync(here, "subjects"));
-        Assert.Contains("string", await RegistryAsync(here, "schemas/ids/77"));
-        Assert.Contains("long", await RegistryAsync(here, "schemas/ids/5"));
-        Assert.Contains("\"id\":78", await RegistryAsync(here, "subjects/orders-value/versions", """{"schema":"\"boolean\""}"""));
+        Assert.Empty(await targetCluster.Catalog.ListAsync());
+        Assert.Equal(["0 a", "1 b", "2 c"], (await targetCluster.ReadAsync("orders", 3)).Select(record => $"{record.Offset} {record.Value}"));
+        Assert.Equal("""["orders-value"]""", await RegistryAsync(targetCluster, "subjects"));
+        Assert.Contains("string", await RegistryAsync(targetCluster, "schemas/ids/77"));
+        Assert.Contains("long", await RegistryAsync(targetCluster, "schemas/ids/5"));
+        Assert.Contains("\"id\":78", await RegistryAsync(targetCluster, "subjects/orders-value/versions", """{"schema":"\"boolean\""}"""));
     }
 
     [Fact]
     public async Task Schema_import_lists_what_it_leaves_out_and_gives_each_id_its_current_schema()
     {
-        await using var there = await ConnectBed.StartAsync();
-        await using var here = await ConnectBed.StartAsync();
-        await there.ProduceAsync(
+        await using var sourceCluster = await ConnectHarness.StartAsync();
+        await using var targetCluster = await ConnectHarness.StartAsync();
+        await sourceCluster.ProduceAsync(
             "_schemas",
             Schema(":.staging:orders-value", 1, 1, "float"),
             Schema("cleared-value", 1, 1, "long"),
@@ -61,11 +61,11 @@ public sealed class MigrateTests
             Schema("orders-value", 1, 1, "int", ""","ruleSet":{"domainRules":[{"name":"encrypt"}]}"""),
             ("""{"keytype":"CONFIG","subject":"short"}""", """{"alias":"orders-value"}"""));
 
-        (await MigrateAsync(here, "start", "--from", there.Node.Bootstrap, "--set", "interval=100ms")).Ok();
-        var notes = (await MigrateAsync(here, "promote", "--quiet-period", "0")).Ok().Error;
+        (await MigrateAsync(targetCluster, "start", "--from", sourceCluster.Node.Bootstrap, "--set", "interval=100ms")).Ok();
+        var notes = (await MigrateAsync(targetCluster, "promote", "--quiet-period", "0")).Ok().Error;
 
-        Assert.Contains("int", await RegistryAsync(here, "schemas/ids/1"));
-        Assert.Equal("""["orders-value"]""", await RegistryAsync(here, "subjects"));
+        Assert.Contains("int", await RegistryAsync(targetCluster, "schemas/ids/1"));
+        Assert.Equal("""["orders-value"]""", await RegistryAsync(targetCluster, "subjects"));
         Assert.Contains("schema context .staging is not copied", notes);
         Assert.Contains("schema record at offset 4 of _schemas is not copied", notes);
         Assert.Contains("schema ruleSet of orders-value is not copied", notes);
@@ -75,14 +75,14 @@ public sealed class MigrateTests
     [Fact]
     public async Task Standby_of_a_secured_cluster_reports_its_loss_and_is_promoted_by_force()
     {
-        await using var here = await ConnectBed.StartAsync();
-        var folder = Path.Combine(here.Folder, "secured");
+        await using var targetCluster = await ConnectHarness.StartAsync();
+        var folder = Path.Combine(targetCluster.Folder, "secured");
         (await CliRun.OfAsync("security", "init", folder)).Ok();
         var client = Path.Combine(folder, "client.properties");
         var options = new BrokerNodeOptions
         {
             ConfigFile = Path.Combine(folder, "node-1", "node.hocon"),
-            DataFolder = Path.Combine(here.Folder, "data"),
+            DataFolder = Path.Combine(targetCluster.Folder, "data"),
             KafkaPort = MultiNode.Support.FreePorts.Take(),
             AkkaPort = 0,
             HttpPort = -1,
@@ -91,31 +91,31 @@ public sealed class MigrateTests
         {
             (await CliRun.OfAsync("topics", "create", "orders", "--partitions", "1", "-b", primary.Bootstrap, "-F", client)).Ok();
             (await CliRun.WithInputAsync("a\nb\n", "produce", "orders", "-b", primary.Bootstrap, "-F", client)).Ok();
-            (await MigrateAsync(here, "plan", "--from", primary.Bootstrap, "--source-config", client)).Ok();
-            (await MigrateAsync(here, "start", "--from", primary.Bootstrap, "--source-config", client)).Ok();
-            Assert.Contains("--source-config", (await MigrateAsync(here, "promote")).FailedWith(2).Error);
+            (await MigrateAsync(targetCluster, "plan", "--from", primary.Bootstrap, "--source-config", client)).Ok();
+            (await MigrateAsync(targetCluster, "start", "--from", primary.Bootstrap, "--source-config", client)).Ok();
+            Assert.Contains("--source-config", (await MigrateAsync(targetCluster, "promote")).FailedWith(2).Error);
         }
 
         // A new run gives up on the source sooner than the one that has been connected to it.
-        var restarted = here.ErrorAsync(await here.Catalog.PutAsync((await here.Catalog.ListAsync())["link"]));
-        var refused = await MigrateAsync(here, "promote", "--source-config", client);
+        var restarted = targetCluster.ErrorAsync(await targetCluster.Catalog.PutAsync((await targetCluster.Catalog.ListAsync())["link"]));
+        var refused = await MigrateAsync(targetCluster, "promote", "--source-config", client);
         Assert.Contains("the source is unreachable", await restarted);
-        Assert.Matches("orders +stopped", (await MigrateAsync(here, "status")).Output);
-        var forced = (await MigrateAsync(here, "promote", "--force", "--source-config", client)).Ok();
-        await here.ProduceAsync("orders", (null, "c"));
+        Assert.Matches("orders +stopped", (await MigrateAsync(targetCluster, "status")).Output);
+        var forced = (await MigrateAsync(targetCluster, "promote", "--force", "--source-config", client)).Ok();
+        await targetCluster.ProduceAsync("orders", (null, "c"));
 
         Assert.Contains("nothing was promoted, because the source is unreachable", refused.FailedWith(1).Error);
         Assert.Contains("NOT copied: whatever the source has from orders-0@2 on; the lag was 0 at", forced.Output);
-        Assert.Equal(["a", "b", "c"], (await here.ReadAsync("orders", 3)).Select(record => record.Value));
+        Assert.Equal(["a", "b", "c"], (await targetCluster.ReadAsync("orders", 3)).Select(record => record.Value));
     }
 
     private static (string? Key, string? Value) Schema(string subject, int version, int id, string type, string more = "") => (
         $$"""{"keytype":"SCHEMA","subject":"{{subject}}","version":{{version}},"magic":1}""",
         $$"""{"subject":"{{subject}}","version":{{version}},"id":{{id}},"schema":"\"{{type}}\""{{more}},"deleted":false}""");
 
-    private static Task<CliRun> MigrateAsync(ConnectBed target, params string[] args) =>
+    private static Task<CliRun> MigrateAsync(ConnectHarness target, params string[] args) =>
         CliRun.OfAsync(["migrate", .. args, "-b", target.Node.Bootstrap]);
 
-    private static async Task<string> RegistryAsync(ConnectBed bed, string path, string body = "") => (await new SchemaRegistry(bed.System)
+    private static async Task<string> RegistryAsync(ConnectHarness bed, string path, string body = "") => (await new SchemaRegistry(bed.System)
         .AnswerAsync(new(body.Length == 0 ? "GET" : "POST", path.Split('/'), _ => null, Encoding.UTF8.GetBytes(body)), default)).Body;
 }

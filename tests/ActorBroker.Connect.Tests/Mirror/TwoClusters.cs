@@ -3,11 +3,11 @@ namespace ActorBroker.Connect.Tests.Mirror;
 /// <summary>A source and a target cluster, each with a worker.</summary>
 public sealed class TwoClusters : IAsyncLifetime
 {
-    internal ConnectBed There { get; private set; } = null!;
+    internal ConnectHarness Source { get; private set; } = null!;
 
-    internal ConnectBed Here { get; private set; } = null!;
+    internal ConnectHarness Target { get; private set; } = null!;
 
-    public async Task InitializeAsync() => (There, Here) = (await ConnectBed.StartAsync(), await ConnectBed.StartAsync());
+    public async Task InitializeAsync() => (Source, Target) = (await ConnectHarness.StartAsync(), await ConnectHarness.StartAsync());
 
-    public Task DisposeAsync() => Task.WhenAll(Here.DisposeAsync().AsTask(), There.DisposeAsync().AsTask());
+    public Task DisposeAsync() => Task.WhenAll(Target.DisposeAsync().AsTask(), Source.DisposeAsync().AsTask());
 }

@@ -3,12 +3,12 @@ using System.Text.Json.Nodes;
 using ActorBroker.Client;
 using ActorBroker.Connect.Postgres;
 using ActorBroker.Samples.Connectors;
-using static ActorBroker.Connect.Tests.Postgres.CaptureBed;
+using static ActorBroker.Connect.Tests.Postgres.CaptureHarness;
 
 namespace ActorBroker.Connect.Tests.Postgres;
 
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class PostgresCaptureTests(PostgresServer server, SharedBed shared) : IClassFixture<PostgresServer>, IClassFixture<SharedBed>
+public sealed class PostgresCaptureTests(PostgresServer server, SharedHarness shared) : IClassFixture<PostgresServer>, IClassFixture<SharedHarness>
 {
     [SkippableFact]
     public async Task A_pattern_follows_new_and_dropped_tables_and_raises_an_alarm_for_unfit_ones()
@@ -25,12 +25,12 @@ public sealed class PostgresCaptureTests(PostgresServer server, SharedBed shared
             """);
 
         await capture.ExpectAsync("New", "r{id:1}");
-        var connector = (await shared.Bed.Catalog.ListAsync())[capture.Name];
-        await shared.Bed.StatusAsync(
+        var connector = (await shared.Harness.Catalog.ListAsync())[capture.Name];
+        await shared.Harness.StatusAsync(
             connector, status => status.Lag?.Alarm?.Contains("log has no primary", StringComparison.Ordinal) == true);
         await capture.RunAsync("UPDATE log SET n = 2; ALTER TABLE log REPLICA IDENTITY FULL");
         await capture.ExpectAsync("log", "r{n:2}");
-        await shared.Bed.StatusAsync(connector, status => status.Lag is { Alarm: null });
+        await shared.Harness.StatusAsync(connector, status => status.Lag is { Alarm: null });
     }
 
     [SkippableFact]
@@ -48,7 +48,7 @@ public sealed class PostgresCaptureTests(PostgresServer server, SharedBed shared
         (await capture.ToolAsync("snapshot", capture.Name, "log")).Ok();
 
         await capture.ExpectAsync("log", "r{n:1}", "r{n:1}", "r{n:2}", "d{n:2}", "t", "r{n:1}", "r{n:1}");
-        Assert.Null((await shared.Bed.ReadAsync($"{capture.Name}.public.log", 1))[0].Key);
+        Assert.Null((await shared.Harness.ReadAsync($"{capture.Name}.public.log", 1))[0].Key);
         Assert.Contains("no captured table", (await capture.ToolAsync("snapshot", capture.Name, "lgo")).Error, StringComparison.Ordinal);
     }
 
@@ -63,7 +63,7 @@ public sealed class PostgresCaptureTests(PostgresServer server, SharedBed shared
         await capture.RunAsync("UPDATE items SET id = id");
 
         await capture.ExpectAsync("items", $"r{{id:1,body:{large}}}", $"u{{id:1,body:{large}}}");
-        var configs = await shared.Bed.Client.Admin.DescribeConfigsAsync($"{capture.Name}.public.items");
+        var configs = await shared.Harness.Client.Admin.DescribeConfigsAsync($"{capture.Name}.public.items");
         Assert.Equal("compact", configs.Single(entry => entry.Name == "cleanup.policy").Value);
     }
 
@@ -75,14 +75,14 @@ public sealed class PostgresCaptureTests(PostgresServer server, SharedBed shared
             "tables=items", "encoding=protobuf", "filter=body != 'test' and id < 4", "route={topic}.{field:body}",
             "pick=id", "rename.id=n");
         await capture.ValuesAsync("items.b", 1);
-        await shared.Bed.PauseAsync(connector);
+        await shared.Harness.PauseAsync(connector);
 
         await capture.RunAsync("DELETE FROM items WHERE id IN (1, 4)");
-        await shared.Bed.Catalog.PutAsync(connector);
+        await shared.Harness.Catalog.PutAsync(connector);
 
         await capture.ExpectAsync("items.a", "r{n:1}", "d{n:1}", "tombstone");
         await capture.ExpectAsync("items.b", "r{n:2}", "d{n:1}", "tombstone");
-        Assert.Null(await shared.Bed.Client.Admin.FindTopicAsync($"{capture.Name}.public.items.test"));
+        Assert.Null(await shared.Harness.Client.Admin.FindTopicAsync($"{capture.Name}.public.items.test"));
     }
 
     [SkippableFact]
@@ -97,21 +97,21 @@ public sealed class PostgresCaptureTests(PostgresServer server, SharedBed shared
         await capture.RunAsync("INSERT INTO sample.outbox VALUES (DEFAULT, repeat('x', 300), '0', 'Bad', '{}'); TRUNCATE sample.outbox");
         await OrderOutbox.PlaceAsync(database, "bob", 1m, default);
 
-        var events = await shared.Bed.ReadAsync("events.order", 2);
+        var events = await shared.Harness.ReadAsync("events.order", 2);
         Assert.Equal(["1 ada", "2 bob"], events.Select(record => $"{record.Key} {JsonNode.Parse(record.Value)!["customer"]}"));
         Assert.Equal(["id", "aggregatetype", "type"], events[0].Headers.Select(header => header.Key));
         Assert.Equal("OrderPlaced"u8.ToArray(), events[0].Headers[2].Value);
-        Assert.Single(await shared.Bed.ReadAsync($"{capture.Name}-dead-letters", 1));
+        Assert.Single(await shared.Harness.ReadAsync($"{capture.Name}-dead-letters", 1));
     }
 
     [SkippableFact]
     public async Task The_outbox_sample_prints_its_event()
     {
         var database = await server.CreateAsync();
-        using var limit = new CancellationTokenSource(ConnectBed.Patience);
+        using var limit = new CancellationTokenSource(ConnectHarness.TimeLimit);
         await using var output = new StringWriter();
 
-        await OrderOutbox.RunAsync(shared.Bed.Client, $"{database.Address};GSS Encryption Mode=Disable", output, limit.Token);
+        await OrderOutbox.RunAsync(shared.Harness.Client, $"{database.Address};GSS Encryption Mode=Disable", output, limit.Token);
 
         Assert.Equal("""outbox.event.order 1 {"order": 1, "total": 12.50, "customer": "ada"}""", output.ToString().Trim());
     }
@@ -139,9 +139,9 @@ public sealed class PostgresCaptureTests(PostgresServer server, SharedBed shared
 
         async Task RunAsync(Func<bool> isOver, params string[] more)
         {
-            using var limit = new CancellationTokenSource(ConnectBed.Patience);
+            using var limit = new CancellationTokenSource(ConnectHarness.TimeLimit);
             string[] settings = [$"from={capture.Database.Address}", "tables=items", "snapshot=never", "chunk-rows=4", .. more];
-            await using var source = new PostgresSource(shared.Bed.Context(capture.Name, settings));
+            await using var source = new PostgresSource(shared.Harness.Context(capture.Name, settings));
             await foreach (var batch in source.ReadAsync(positions.ToDictionary(), limit.Token))
             {
                 foreach (var record in batch.Records) Check(JsonNode.Parse(Encoding.UTF8.GetString(record.Value!))!);
@@ -166,7 +166,7 @@ public sealed class PostgresCaptureTests(PostgresServer server, SharedBed shared
     }
 
     [SkippableFact]
-    public async Task An_incremental_snapshot_under_concurrent_writes_never_turns_a_row_back()
+    public async Task Incremental_snapshot_under_concurrent_writes_never_reverts_a_row()
     {
         await using var capture = await CreateAsync(server, shared, """
             CREATE TABLE items (id int PRIMARY KEY, n int DEFAULT 0); INSERT INTO items SELECT generate_series(1, 20);
@@ -181,9 +181,9 @@ public sealed class PostgresCaptureTests(PostgresServer server, SharedBed shared
 
         (await capture.ToolAsync("snapshot", capture.Name, "public.items")).Ok();
         var records = await Eventually.GetAsync(
-            () => shared.Bed.ReadAsync($"{capture.Name}.public.items", 1),
+            () => shared.Harness.ReadAsync($"{capture.Name}.public.items", 1),
             all => all.Exists(record => record.Key == """{"id":20}"""),
-            ConnectBed.Patience);
+            ConnectHarness.TimeLimit);
         await capture.RunAsync("INSERT INTO stop DEFAULT VALUES");
         await writes;
 

@@ -12,7 +12,7 @@ public sealed class PostgresLoadTests(PostgresServer server, ITestOutputHelper o
     private static readonly int Scale = int.Parse(Environment.GetEnvironmentVariable("ACTORBROKER_CONNECT_SCALE") ?? "1", CultureInfo.InvariantCulture);
 
     [SkippableFact]
-    public async Task A_snapshot_and_a_backlog_arrive_whole_and_a_busy_neighbour_fills_no_disk()
+    public async Task Snapshot_and_backlog_arrive_completely_and_a_busy_neighbouring_database_retains_little_WAL()
     {
         var (rows, changes) = (30_000 * Scale, 10_000 * Scale);
         var database = await server.CreateAsync($"""
@@ -21,7 +21,7 @@ public sealed class PostgresLoadTests(PostgresServer server, ITestOutputHelper o
             """);
         await database.RunAsync("VACUUM ANALYZE orders");
         using var node = Node.Tests.NodeProcess.Start("--data", "{folder}", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0");
-        await using var bed = new ConnectBed((await node.ReadyAsync())["kafka"]);
+        await using var bed = new ConnectHarness((await node.ReadyAsync())["kafka"]);
         await bed.Client.Admin.EnsureTopicAsync(new("load.public.orders", 1));
 
         var connector = await bed.CreateAsync("load", "postgres", $"from={database.Address}", "tables=orders");
@@ -49,9 +49,9 @@ public sealed class PostgresLoadTests(PostgresServer server, ITestOutputHelper o
 
         async Task TimeAsync(string what, long from, int count)
         {
-            await Eventually.GetAsync(EndAsync, end => end > from, ConnectBed.Patience);
+            await Eventually.GetAsync(EndAsync, end => end > from, ConnectHarness.TimeLimit);
             var began = Stopwatch.StartNew();
-            await Eventually.GetAsync(EndAsync, end => end >= from + count, 3 * ConnectBed.Patience);
+            await Eventually.GetAsync(EndAsync, end => end >= from + count, 3 * ConnectHarness.TimeLimit);
             output.WriteLine($"{what}: {count / began.Elapsed.TotalSeconds:0} rows a second");
             Assert.Equal(count, (await bed.StatusAsync(connector, status => status.Records >= count)).Records);
         }

@@ -1,12 +1,12 @@
 using ActorBroker.Client.Connectors;
-using static ActorBroker.Connect.Tests.Postgres.CaptureBed;
+using static ActorBroker.Connect.Tests.Postgres.CaptureHarness;
 
 namespace ActorBroker.Connect.Tests.Postgres;
 
 /// <summary>A source modifies only the resources that it created, and detects external changes to them.</summary>
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class PostgresOwnershipTests(PostgresServer server, SharedBed shared)
-    : IClassFixture<PostgresServer>, IClassFixture<SharedBed>
+public sealed class PostgresOwnershipTests(PostgresServer server, SharedHarness shared)
+    : IClassFixture<PostgresServer>, IClassFixture<SharedHarness>
 {
     private const string Parted = """
         CREATE TABLE parted (id int PRIMARY KEY, v text) PARTITION BY LIST (id); CREATE TABLE one PARTITION OF parted FOR VALUES IN (1);
@@ -19,16 +19,16 @@ public sealed class PostgresOwnershipTests(PostgresServer server, SharedBed shar
         await using var capture = await CreateAsync(server, shared, Items + Parted);
         var connector = await capture.StartAsync("tables=items");
         await capture.ExpectAsync("items", "r{id:1,body:a}");
-        await shared.Bed.PauseAsync(connector);
+        await shared.Harness.PauseAsync(connector);
         await capture.RunAsync("INSERT INTO items VALUES (2, 'b')");
-        await using var trial = await ConnectBed.StartAsync();
+        await using var trial = await ConnectHarness.StartAsync();
 
         var refused = await (capture with { Bed = trial }).CreateByToolAsync("--tables", "parted");
 
         Assert.Contains($"is not created: the replication slot {capture.Own} exists", refused.Error, StringComparison.Ordinal);
         Assert.Empty(await trial.Catalog.ListAsync());
         Assert.Equal($"{capture.Own}|{capture.Own}:items", await capture.ResourcesAsync());
-        await shared.Bed.Catalog.PutAsync(connector);
+        await shared.Harness.Catalog.PutAsync(connector);
         await capture.ExpectAsync("items", "r{id:1,body:a}", "c{id:2,body:b}");
     }
 
@@ -55,7 +55,7 @@ public sealed class PostgresOwnershipTests(PostgresServer server, SharedBed shar
         var connector = await capture.StartAsync("tables=items");
         await capture.ExpectAsync("items", "r{id:1,body:a}");
 
-        await shared.Bed.PauseAsync(connector with { Lineage = "" });
+        await shared.Harness.PauseAsync(connector with { Lineage = "" });
         (await capture.ToolAsync("delete", capture.Name)).Ok();
 
         Assert.Equal("|", await capture.ResourcesAsync());
@@ -67,16 +67,16 @@ public sealed class PostgresOwnershipTests(PostgresServer server, SharedBed shar
         await using var capture = await CreateAsync(server, shared, $"{Items} CREATE PUBLICATION $own FOR TABLE items");
         var connector = await capture.StartAsync("tables=items");
         await capture.ExpectAsync("items", "r{id:1,body:a}");
-        await shared.Bed.PauseAsync(connector);
+        await shared.Harness.PauseAsync(connector);
         const string IsActive = "SELECT count(*) FROM pg_replication_slots WHERE slot_name = '$own' AND active";
-        await Eventually.TrueAsync(async () => await capture.RunAsync(IsActive) == "0", ConnectBed.Patience);
+        await Eventually.TrueAsync(async () => await capture.RunAsync(IsActive) == "0", ConnectHarness.TimeLimit);
         await capture.RunAsync("SELECT pg_drop_replication_slot('$own')");
         var start = await capture.RunAsync("SELECT lsn FROM pg_create_logical_replication_slot('$own', 'pgoutput')");
         await capture.RunAsync("SELECT pg_logical_emit_message(true, 'other', repeat('x', 2000000))");
 
-        var limited = ConnectBed.Settings($"from={capture.Database.Address}", "tables=items", "slot-limit=1MiB");
-        connector = await shared.Bed.Catalog.PutAsync(connector with { Settings = limited });
-        var measured = await shared.Bed.StatusAsync(connector, status => status.Lag?.Alarm is not null);
+        var limited = ConnectHarness.Settings($"from={capture.Database.Address}", "tables=items", "slot-limit=1MiB");
+        connector = await shared.Harness.Catalog.PutAsync(connector with { Settings = limited });
+        var measured = await shared.Harness.StatusAsync(connector, status => status.Lag?.Alarm is not null);
         Assert.Contains("not dropped", measured.Lag!.Alarm, StringComparison.Ordinal);
         Assert.Contains("not dropped", (await capture.ToolAsync("offsets", capture.Name, "--reset")).Error, StringComparison.Ordinal);
 
@@ -96,20 +96,20 @@ public sealed class PostgresOwnershipTests(PostgresServer server, SharedBed shar
         await capture.RunAsync("ALTER PUBLICATION $own ADD TABLE ONLY items");
         var start = await capture.RunAsync("SELECT lsn FROM pg_create_logical_replication_slot('$own', 'pgoutput')");
         var ids = (await capture.RunAsync("SELECT 'items'::regclass::oid, 'cents'::regtype::oid")).Split('|');
-        var settings = ConnectBed.Settings($"from={capture.Database.Address}", "tables=items", "heartbeat=100ms");
+        var settings = ConnectHarness.Settings($"from={capture.Database.Address}", "tables=items", "heartbeat=100ms");
         var connector = new ConnectorDescription(capture.Name, "postgres", settings) { Lineage = "old" };
-        await shared.Bed.Catalog.PositionsOf(connector).WriteAsync("changes", $"{start}#0", default);
-        await shared.Bed.Catalog.PositionsOf(connector).WriteAsync("snapshot public.items", $$"""
+        await shared.Harness.Catalog.PositionsOf(connector).WriteAsync("changes", $"{start}#0", default);
+        await shared.Harness.Catalog.PositionsOf(connector).WriteAsync("snapshot public.items", $$"""
             {"isDone":true,"after":null,"isRepeated":false,"id":{{ids[0]}},"shape":"id:23 price:{{ids[1]}}",
              "layout":{"columns":"1:id:23:-1 2:price:{{ids[1]}}:-1","key":"1:20","labels":[]} }
             """, default);
         await capture.RunAsync("INSERT INTO items VALUES (2, 1250)");
 
-        await shared.Bed.Catalog.PutAsync(connector);
+        await shared.Harness.Catalog.PutAsync(connector);
         await Eventually.TrueAsync(
-            async () => (await shared.Bed.Catalog.ReadPositionsAsync(connector))["snapshot public.items"]
+            async () => (await shared.Harness.Catalog.ReadPositionsAsync(connector))["snapshot public.items"]
                 .Contains("keySchema", StringComparison.Ordinal),
-            ConnectBed.Patience);
+            ConnectHarness.TimeLimit);
         await capture.RunAsync("INSERT INTO items VALUES (3, 3)");
 
         await capture.ExpectAsync("items", "c{id:2,price:1250}", "c{id:3,price:3}");
@@ -130,9 +130,9 @@ public sealed class PostgresOwnershipTests(PostgresServer server, SharedBed shar
         (await capture.CreateByToolAsync([.. options, "--set", "slot-limit=1MiB"])).Ok();
 
         await capture.ExpectAsync("items", "c{id:2,body:b}");
-        var paused = await shared.Bed.PauseAsync((await shared.Bed.Catalog.ListAsync())[capture.Name]);
+        var paused = await shared.Harness.PauseAsync((await shared.Harness.Catalog.ListAsync())[capture.Name]);
         await capture.RunAsync("SELECT pg_logical_emit_message(true, 'other', repeat('x', 2000000))");
-        await shared.Bed.StatusAsync(paused, status => status.Lag?.Alarm?.Contains("never dropped", StringComparison.Ordinal) == true);
+        await shared.Harness.StatusAsync(paused, status => status.Lag?.Alarm?.Contains("never dropped", StringComparison.Ordinal) == true);
         (await capture.ToolAsync("delete", capture.Name)).Ok();
         Assert.Equal("debezium|dbz:", await capture.ResourcesAsync());
     }
@@ -170,7 +170,7 @@ public sealed class PostgresOwnershipTests(PostgresServer server, SharedBed shar
 
         await capture.RunAsync("CREATE TABLE two PARTITION OF parted DEFAULT; INSERT INTO parted VALUES (2, 'two'); DELETE FROM parted");
 
-        await shared.Bed.StatusAsync(connector, status => status.Error?.Contains("its partition two", StringComparison.Ordinal) == true);
+        await shared.Harness.StatusAsync(connector, status => status.Error?.Contains("its partition two", StringComparison.Ordinal) == true);
         await capture.RunAsync("ALTER TABLE two REPLICA IDENTITY FULL");
         await capture.ExpectAsync("parted", "r{id:1,v:one}", "c{id:2,v:two}", "d{id:1,v:one}", "tombstone", "d{id:2}", "tombstone");
     }
@@ -186,14 +186,14 @@ public sealed class PostgresOwnershipTests(PostgresServer server, SharedBed shar
 
         await capture.RunAsync(alteration);
 
-        await shared.Bed.StatusAsync(connector, status => status.Error?.Contains(expected, StringComparison.Ordinal) == true);
+        await shared.Harness.StatusAsync(connector, status => status.Error?.Contains(expected, StringComparison.Ordinal) == true);
     }
 
     [SkippableFact]
     public async Task A_database_in_LATIN1_is_captured_as_UTF8()
     {
         var first = await server.CreateAsync("CREATE DATABASE latin ENCODING 'LATIN1' TEMPLATE template0");
-        await using var capture = new CaptureBed(shared.Bed, new($"{first.Address};Database=latin"), "latin");
+        await using var capture = new CaptureHarness(shared.Harness, new($"{first.Address};Database=latin"), "latin");
         await capture.RunAsync("CREATE TABLE items (id int PRIMARY KEY, straße text); INSERT INTO items VALUES (1, 'Zürich')");
 
         (await capture.CreateByToolAsync("--tables", "items", "--set", "format=after")).Ok();

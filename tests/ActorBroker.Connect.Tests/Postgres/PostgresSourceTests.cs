@@ -12,10 +12,10 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     private static readonly string Large = new('x', 5000);
 
     [SkippableFact]
-    public async Task Rows_come_first_and_then_each_kind_of_change()
+    public async Task Snapshot_rows_precede_every_kind_of_change()
     {
         var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1, 1, '{Large}')");
-        await using var bed = await ConnectBed.StartAsync();
+        await using var bed = await ConnectHarness.StartAsync();
         var connector = await bed.CreateAsync("kinds", "postgres", $"from={database.Address}", "tables=items", "transactions=on");
         await bed.ReadAsync("kinds.public.items", 1);
 
@@ -61,7 +61,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     }
 
     [SkippableFact]
-    public async Task A_snapshot_that_was_interrupted_goes_on_behind_the_changes_since()
+    public async Task Interrupted_snapshot_resumes_after_the_intervening_changes()
     {
         var database = await server.CreateAsync($"{Items} INSERT INTO items SELECT i, 0, '{Large}' FROM generate_series(8, 11) i");
         Dictionary<string, string> positions = [];
@@ -75,7 +75,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     }
 
     [SkippableFact]
-    public async Task A_run_that_ends_within_a_transaction_has_not_acknowledged_it_and_the_next_one_repeats_nothing()
+    public async Task Restart_within_a_transaction_neither_loses_nor_repeats_changes()
     {
         const int Count = 25_000;
         var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (0)");
@@ -91,7 +91,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     }
 
     [SkippableFact]
-    public async Task All_that_is_missing_is_named_and_nothing_is_set_up()
+    public async Task All_missing_prerequisites_are_reported_and_nothing_is_created()
     {
         var database = await server.CreateAsync($"{Items} CREATE TABLE keyless (n int); CREATE ROLE guest LOGIN");
         await database.RunAsync("CREATE TABLE whole (id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE part PARTITION OF whole DEFAULT; ALTER TABLE part REPLICA IDENTITY NOTHING");
@@ -105,11 +105,11 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     }
 
     [SkippableFact]
-    public async Task A_paused_slot_raises_an_alarm_is_given_up_at_its_limit_and_there_is_a_way_back()
+    public async Task Slot_of_a_paused_connector_raises_an_alarm_is_dropped_at_its_limit_and_a_reset_recovers()
     {
         const string Write = "SELECT pg_logical_emit_message(true, 'other', repeat('x', 12000000))";
         var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1)");
-        await using var bed = await ConnectBed.StartAsync();
+        await using var bed = await ConnectHarness.StartAsync();
         var connector = await bed.CreateAsync("held", "postgres", $"from={database.Address}", "tables=items", "slot-alarm=10MiB", "slot-limit=20MiB", "truncate-first=on");
         await bed.ReadAsync("held.public.items", 2);
         var paused = await bed.PauseAsync(connector);
@@ -125,10 +125,10 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     }
 
     [SkippableFact]
-    public async Task An_idle_slot_holds_back_neither_the_log_of_a_neighbour_nor_a_shutdown()
+    public async Task Idle_slot_neither_retains_the_WAL_of_other_databases_nor_blocks_a_shutdown()
     {
         var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1)");
-        await using var bed = await ConnectBed.StartAsync();
+        await using var bed = await ConnectHarness.StartAsync();
         await bed.CreateAsync("idle", "postgres", $"from={database.Address}", "tables=items", "heartbeat=1h");
         await bed.ReadAsync("idle.public.items", 1);
         await database.RunAsync("INSERT INTO items VALUES (2)");
@@ -162,7 +162,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     }
 
     [SkippableFact]
-    public async Task A_renamed_column_does_not_escape_its_mask_and_a_table_that_is_replaced_is_emptied_first()
+    public async Task Renamed_column_does_not_escape_its_mask_and_a_replaced_table_is_truncated_first()
     {
         var database = await server.CreateAsync($"{Items} INSERT INTO items VALUES (1)");
         Dictionary<string, string> positions = [];
@@ -181,7 +181,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     [InlineData("ALTER TYPE mood ADD VALUE 'glad'; ALTER TYPE mood RENAME VALUE 'sad' TO 'blue'", " r   {id:1,mood:blue,note:old}")]
     [InlineData("ALTER TABLE items ALTER id TYPE bigint", " r   {id:1,mood:sad,note:old}")]
     [InlineData("ALTER TABLE items ALTER id TYPE text USING 'k' || id", " t   ", " r   {id:k1,mood:sad,note:old}")]
-    public async Task Rows_that_an_alteration_has_changed_are_read_again_without_any_change_of_theirs(string alteration, params string[] expected)
+    public async Task DDL_that_changes_rows_triggers_a_snapshot_without_any_row_change(string alteration, params string[] expected)
     {
         var database = await server.CreateAsync("CREATE TYPE mood AS ENUM ('sad'); CREATE TABLE items (id int PRIMARY KEY, mood mood, note text); INSERT INTO items VALUES (1, 'sad', 'old')");
         Dictionary<string, string> positions = [];
@@ -198,7 +198,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     [InlineData("in the primary key", "tables=s.a_b", "mask=id")]
     [InlineData("would share the topic", "tables=s.a_b,s_a.b")]
     [InlineData("no table s.A b", "tables=s.A b")]
-    public async Task What_could_never_be_written_is_refused_before_anything_is_set_up(string expected, params string[] settings)
+    public async Task Unusable_settings_are_rejected_before_anything_is_created(string expected, params string[] settings)
     {
         var database = await server.CreateAsync("CREATE SCHEMA s; CREATE SCHEMA s_a; CREATE TABLE s.a_b (id int PRIMARY KEY); CREATE TABLE s_a.b (id int PRIMARY KEY)");
 
@@ -212,7 +212,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
             CREATE TABLE log (id int PRIMARY KEY, op text, after jsonb, source jsonb, _unchanged text);
             INSERT INTO log VALUES (1, 'c', '{"p":1}', '{}', 'x'), (2, 't', '{"p":2}', '{}', 'y')
             """);
-        await using var bed = await ConnectBed.StartAsync();
+        await using var bed = await ConnectHarness.StartAsync();
         await bed.CreateAsync("plain", "postgres", $"from={database.Address}", "tables=log", "format=after");
         await bed.CreateAsync("copy", "sql", "topics=plain.*", $"to={database.Address}", "route=copy");
 
@@ -228,7 +228,7 @@ public sealed class PostgresSourceTests(PostgresServer server) : IClassFixture<P
     private static async Task<List<string>> ReadAsync(TestDatabase database, Dictionary<string, string> positions, int count, params string[] settings)
     {
         await database.BecomesAsync("", "SELECT slot_name FROM pg_replication_slots WHERE active AND database = current_database()");
-        using var limit = new CancellationTokenSource(ConnectBed.Patience);
+        using var limit = new CancellationTokenSource(ConnectHarness.TimeLimit);
         await using var source = new PostgresSource(Batches.Context(".", [$"from={database.Address}", .. settings]) with { Name = await database.RunAsync("SELECT current_database()") });
         List<string> values = [];
         await foreach (var batch in source.ReadAsync(positions.ToDictionary(), limit.Token))

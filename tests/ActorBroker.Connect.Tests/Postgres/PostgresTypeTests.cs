@@ -1,10 +1,10 @@
 using System.Text.Json.Nodes;
-using static ActorBroker.Connect.Tests.Postgres.CaptureBed;
+using static ActorBroker.Connect.Tests.Postgres.CaptureHarness;
 
 namespace ActorBroker.Connect.Tests.Postgres;
 
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class PostgresTypeTests(PostgresServer server, SharedBed shared) : IClassFixture<PostgresServer>, IClassFixture<SharedBed>
+public sealed class PostgresTypeTests(PostgresServer server, SharedHarness shared) : IClassFixture<PostgresServer>, IClassFixture<SharedHarness>
 {
     private const string Types = """
         CREATE DOMAIN cents AS bigint; CREATE DOMAIN price AS cents; CREATE DOMAIN flag AS bool; CREATE DOMAIN document AS jsonb;
@@ -124,7 +124,7 @@ public sealed class PostgresTypeTests(PostgresServer server, SharedBed shared) :
 
         await capture.RunAsync("ALTER TABLE items ALTER body TYPE int USING 1; UPDATE items SET body = 2");
 
-        Assert.Contains($"subject {capture.Name}.public.items-value", await shared.Bed.ErrorAsync(connector), StringComparison.Ordinal);
+        Assert.Contains($"subject {capture.Name}.public.items-value", await shared.Harness.ErrorAsync(connector), StringComparison.Ordinal);
     }
 
     [SkippableFact]
@@ -137,11 +137,11 @@ public sealed class PostgresTypeTests(PostgresServer server, SharedBed shared) :
             INSERT INTO items VALUES (1, '12000-01-01', 1, NULL), (2, NULL, 'NaN', NULL), (3, NULL, 1, '{{1}}')
             """);
         await capture.StartAsync("tables=items", "encoding=avro", "mask=pin", "text-columns=items.era");
-        var letters = await shared.Bed.ReadAsync($"{capture.Name}-dead-letters", 3);
+        var deadLetters = await shared.Harness.ReadAsync($"{capture.Name}-dead-letters", 3);
 
         await capture.RunAsync("UPDATE items SET n = 2 WHERE id = 2");
 
-        Assert.All(letters, letter => Assert.Contains("\"pin\":\"***\"", letter.Value, StringComparison.Ordinal));
+        Assert.All(deadLetters, deadLetter => Assert.Contains("\"pin\":\"***\"", deadLetter.Value, StringComparison.Ordinal));
         await capture.ExpectAsync("items", "u{id:2,d:null,n:2.0,a:null,pin:***,era:0044-03-15 BC}");
     }
 }

@@ -16,7 +16,7 @@ public sealed class SettingsTests
     [InlineData("mask=a", "{'a':1,'a':2}", "the value is not a JSON object")]
     [InlineData("mask=a", "{'b':'\\ud800'}", "the value is not a JSON object")]
     [InlineData("mask=a", "\0\0\0\0\u0001{'a':1}", "the value is not a JSON object: it looks like the schema registry")]
-    public void Transforms_change_rows_or_say_why_not(string settings, string given, string expected)
+    public void Transforms_change_the_row_or_return_the_reason(string settings, string given, string expected)
     {
         byte[]? key = null, value = Batches.Bytes(given.Replace('\'', '"'));
 
@@ -48,7 +48,7 @@ public sealed class SettingsTests
     [InlineData("{file:../node.key}", "is outside")]
     [InlineData("../connect-secrets/key", "is outside")]
     [InlineData("/etc/passwd", "is outside")]
-    public void A_description_does_not_reach_what_is_the_workers_own(string path, string expected)
+    public void Connector_cannot_read_the_workers_files_or_environment(string path, string expected)
     {
         var settings = Batches.Context("connect", $"from={path}").Settings;
 
@@ -56,7 +56,7 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void Links_lead_no_further_than_paths()
+    public void Symbolic_links_cannot_escape_the_allowed_folders()
     {
         using var folder = new TemporaryFolder();
         File.CreateSymbolicLink(Path.Combine(folder.Path, "up"), "..");
@@ -69,7 +69,7 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void A_password_from_a_file_may_have_any_letters_and_is_not_shown()
+    public void Password_from_a_file_may_have_any_characters_and_is_redacted()
     {
         using var folder = new TemporaryFolder();
         File.WriteAllText(Path.Combine(folder.Path, "db"), "a;b='c\n");

@@ -7,23 +7,23 @@ using ActorBroker.Connect.Sql;
 namespace ActorBroker.Connect.Tests.Running;
 
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class SinkRunTests(SharedBed shared) : IClassFixture<SharedBed>
+public sealed class SinkRunTests(SharedHarness shared) : IClassFixture<SharedHarness>
 {
-    private ConnectBed Bed => shared.Bed;
+    private ConnectHarness Bed => shared.Harness;
 
     [Fact]
     public async Task Tasks_spread_over_workers_and_write_each_record_once_when_their_count_changes()
     {
-        await using var bed = await ConnectBed.StartAsync(options => options with { Worker = "first" });
+        await using var bed = await ConnectHarness.StartAsync(options => options with { Worker = "first" });
         await bed.Client.Admin.EnsureTopicAsync(new NewTopic("items", 8));
         var connector = await bed.CreateAsync("lake", "lake", Settings(1));
         await WriteAsync(0, "first");
 
         await using (ConnectWorker.Start(bed.System, bed.Options with { Worker = "second" }))
         {
-            connector = await bed.Catalog.PutAsync(connector with { Settings = ConnectBed.Settings(Settings(7)) });
+            connector = await bed.Catalog.PutAsync(connector with { Settings = ConnectHarness.Settings(Settings(7)) });
             await WriteAsync(1, "first, second");
-            connector = await bed.Catalog.PutAsync(connector with { Settings = ConnectBed.Settings(Settings(3)) });
+            connector = await bed.Catalog.PutAsync(connector with { Settings = ConnectHarness.Settings(Settings(3)) });
         }
 
         await WriteAsync(2, "first");
@@ -35,7 +35,7 @@ public sealed class SinkRunTests(SharedBed shared) : IClassFixture<SharedBed>
         async Task WriteAsync(int round, string workers)
         {
             await bed.ProduceAsync("items", [.. Enumerable.Range(round * 50, 50).Select(n => SinkDriver.Row(n, $$"""{"n":{{n}}}"""))]);
-            await Eventually.GetAsync(() => Batches.ParquetAsync(bed.Folder), rows => rows.Count >= (round + 1) * 50, ConnectBed.Patience);
+            await Eventually.GetAsync(() => Batches.ParquetAsync(bed.Folder), rows => rows.Count >= (round + 1) * 50, ConnectHarness.TimeLimit);
             await bed.StatusAsync(
                 connector, status => status is { State: ConnectorState.Running, Lag.Amount: 0 } && status.Worker == workers);
         }
@@ -45,7 +45,7 @@ public sealed class SinkRunTests(SharedBed shared) : IClassFixture<SharedBed>
     public async Task Task_of_a_previous_count_can_store_nothing()
     {
         using var meter = new ConnectorMeter();
-        await using ConnectorLog old = Log(new(1, 2)), successor = Log(new(0, 3));
+        await using ConnectorTransactions old = Log(new(1, 2)), successor = Log(new(0, 3));
         await old.TakeOverAsync(default);
         await old.CommitAsync([], [], new Dictionary<string, string?> { ["tasks"] = "2" }, 0, default);
 
@@ -55,8 +55,8 @@ public sealed class SinkRunTests(SharedBed shared) : IClassFixture<SharedBed>
         await Assert.ThrowsAnyAsync<BrokerException>(
             () => old.CommitAsync([], [], new Dictionary<string, string?> { ["at"] = "1" }, 0, default));
 
-        ConnectorLog Log(ConnectorTask task) => new(
-            new(Bed.Client, Bed.Catalog, Bed.Options, meter), new("fenced", "sql", ConnectBed.Settings()),
+        ConnectorTransactions Log(ConnectorTask task) => new(
+            new(Bed.Client, Bed.Catalog, Bed.Options, meter), new("fenced", "sql", ConnectHarness.Settings()),
             new(Bed.Context("fenced", "topics=none").Settings, "fenced", isSink: true), _ => { }, task);
     }
 
@@ -64,7 +64,7 @@ public sealed class SinkRunTests(SharedBed shared) : IClassFixture<SharedBed>
     public async Task Status_is_that_of_the_worst_task()
     {
         var (connector, running) =
-            (new ConnectorDescription("parts", "sql", ConnectBed.Settings()), new ConnectorStatus("", "a", ConnectorState.Running));
+            (new ConnectorDescription("parts", "sql", ConnectHarness.Settings()), new ConnectorStatus("", "a", ConnectorState.Running));
 
         await ReportAsync("parts", running);
         await Bed.StatusAsync(connector, status => status.State == ConnectorState.Starting);
@@ -102,7 +102,7 @@ public sealed class SinkRunTests(SharedBed shared) : IClassFixture<SharedBed>
     public async Task Custom_sink_gets_the_bytes_of_records_that_cannot_be_decoded()
     {
         ConcurrentQueue<byte[]> values = [];
-        await using var bed = await ConnectBed.StartAsync(options => options.WithKind("bytes", _ => new BytesSink(values)));
+        await using var bed = await ConnectHarness.StartAsync(options => options.WithKind("bytes", _ => new BytesSink(values)));
         await bed.ProduceAsync("items", ("\0\0\0\0*key", "\0\0\0\0*data"));
 
         await bed.StatusAsync(await bed.CreateAsync("bytes", "bytes", "topics=items"), status => status.Records == 1);
@@ -130,7 +130,7 @@ public sealed class SinkRunTests(SharedBed shared) : IClassFixture<SharedBed>
     {
         await Bed.ProduceAsync("old", ("a", "{}"), ("b", """{"price":0.5}"""));
         var connector =
-            new ConnectorDescription("old", "lake", ConnectBed.Settings("topics=old", "to=lake", "interval=0s")) { Lineage = "1" };
+            new ConnectorDescription("old", "lake", ConnectHarness.Settings("topics=old", "to=lake", "interval=0s")) { Lineage = "1" };
         await Bed.Catalog.PositionsOf(connector).WriteAsync("old-0", "1", default);
 
         await Bed.StatusAsync(await Bed.Catalog.PutAsync(connector), status => status.Records == 1);

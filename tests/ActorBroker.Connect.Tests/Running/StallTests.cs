@@ -12,7 +12,7 @@ public sealed class StallTests
     {
         var (clock, caughtUp) = (new BatchClock(), new TaskCompletionSource());
         var measured = Channel.CreateUnbounded<bool>();
-        await using var bed = await ConnectBed.StartAsync(
+        await using var bed = await ConnectHarness.StartAsync(
             options => options.WithKind("empty", _ => new EmptySource(clock, measured, caughtUp.Task)) with { Clock = clock });
 
         var connector = await bed.CreateAsync("stuck", "empty");

@@ -34,7 +34,7 @@ public sealed class WorkerTests
 
         await using (ConnectWorker.Start(bed.System, bed.Options with { Worker = "second" }))
         {
-            await Eventually.GetAsync(() => bed.Catalog.ReadStatusesAsync(), all => all.Values.Any(status => status is { Worker: "second", State: ConnectorState.Running }), ConnectBed.Patience);
+            await Eventually.GetAsync(() => bed.Catalog.ReadStatusesAsync(), all => all.Values.Any(status => status is { Worker: "second", State: ConnectorState.Running }), ConnectHarness.TimeLimit);
         }
 
         foreach (var connector in connectors)
@@ -52,12 +52,12 @@ public sealed class WorkerTests
         await using var bed = await StartAsync();
         await bed.CreateAsync("run", "numbers", "topic=flush", "count=300");
         await bed.ReadAsync("flush", 1);
-        var worker = (await bed.System.ActorSelection("/user/*/run").ResolveOne(ConnectBed.Patience)).Path.Parent;
-        var connectorEnded = (await bed.System.ActorSelection(worker / "run").ResolveOne(ConnectBed.Patience)).WatchAsync();
+        var worker = (await bed.System.ActorSelection("/user/*/run").ResolveOne(ConnectHarness.TimeLimit)).Path.Parent;
+        var connectorEnded = (await bed.System.ActorSelection(worker / "run").ResolveOne(ConnectHarness.TimeLimit)).WatchAsync();
 
         bed.System.ActorSelection(worker).Tell(new PartitionsRevoked(default, AreLost: false));    // a default array throws when it is read
 
-        await connectorEnded.WaitAsync(ConnectBed.Patience);
+        await connectorEnded.WaitAsync(ConnectHarness.TimeLimit);
         string[] names = ["descriptions", "status", "resources", "positions", "run-1", "flush-0"];
         await Task.WhenAll(names.Select(name => bed.CreateAsync(name, "numbers", $"topic={name}", "count=3")));
         foreach (var (topic, count) in names.Select(name => (name, 3)).Append(("flush", 300)))
@@ -73,7 +73,7 @@ public sealed class WorkerTests
         await using var bed = await StartAsync();
         var error = await bed.ErrorAsync(await bed.CreateAsync("broken", "numbers"));
         await bed.StatusAsync(await bed.CreateAsync("good", "numbers", "topic=t", "count=1"), status => status.Lag?.Amount == 0);
-        await new ConnectorCatalog(bed.Client, "edge").PutAsync(new("orphan", "numbers", ConnectBed.Settings()));
+        await new ConnectorCatalog(bed.Client, "edge").PutAsync(new("orphan", "numbers", ConnectHarness.Settings()));
 
         var run = await CliRun.OfAsync("doctor", "--json", "-b", bed.Node.Bootstrap, "--timeout", "90");
 
@@ -87,7 +87,7 @@ public sealed class WorkerTests
     }
 
     [Fact]
-    public async Task A_run_that_was_replaced_can_store_nothing()
+    public async Task Fenced_run_cannot_commit()
     {
         using var meter = new ConnectorMeter();
         await using var bed = await StartAsync();
@@ -101,18 +101,18 @@ public sealed class WorkerTests
         await Assert.ThrowsAnyAsync<BrokerException>(() => old.CommitAsync([], [], new Dictionary<string, string?> { ["at"] = "2" }, 0, default));
         Assert.Equal("1", successor.Positions["at"]);
 
-        ConnectorLog Log() => new(new(bed.Client, bed.Catalog, bed.Options, meter), new("one", "numbers", ConnectBed.Settings()), new(bed.Context("one").Settings, "one", isSink: false), _ => { });
+        ConnectorTransactions Log() => new(new(bed.Client, bed.Catalog, bed.Options, meter), new("one", "numbers", ConnectHarness.Settings()), new(bed.Context("one").Settings, "one", isSink: false), _ => { });
     }
 
     [Fact]
-    public async Task A_repeatable_batch_comes_again_with_its_bounds_and_poison_becomes_one_dead_letter()
+    public async Task Repeatable_batch_is_redelivered_with_the_same_bounds_and_a_poison_record_becomes_one_dead_letter()
     {
         ConcurrentQueue<string> batches = [];
-        var mended = new TaskCompletionSource();
-        await using var bed = await ConnectBed.StartAsync(options => options.WithKind("calling", _ => new CallingSink(batch =>
+        var recovered = new TaskCompletionSource();
+        await using var bed = await ConnectHarness.StartAsync(options => options.WithKind("calling", _ => new CallingSink(batch =>
         {
             batches.Enqueue(string.Join(' ', batch.Rows().Select(row => row.Record.Offset)));
-            if (!mended.Task.IsCompleted) throw new IOException("the target is away");
+            if (!recovered.Task.IsCompleted) throw new IOException("the target is away");
         })));
         await bed.ProduceAsync("items", ("a", "{}"));
         var connector = await bed.CreateAsync("sink", "calling", "topics=*");
@@ -121,19 +121,19 @@ public sealed class WorkerTests
         await bed.ProduceAsync("items", ("b", "poison"), ("c", "{}"));
         var failures = (await bed.StatusAsync(connector, status => status.Lag?.Amount == 3)).Failures;
         await bed.StatusAsync(connector, status => status.Failures > failures + 1);
-        mended.SetResult();
+        recovered.SetResult();
 
         await bed.StatusAsync(connector, status => status is { State: ConnectorState.Running, Lag.Amount: 0, Records: 2, DeadLetters: 1 });
         Assert.Equal(["0", "2"], batches.Except([""]));
-        var letter = Assert.Single(await bed.ReadAsync("sink-dead-letters", 1));
-        Assert.Equal(("poison", "items-0@1"), (letter.Value, Encoding.UTF8.GetString(letter.Headers.Single(header => header.Key == "dead-letter.origin").Value!)));
+        var deadLetter = Assert.Single(await bed.ReadAsync("sink-dead-letters", 1));
+        Assert.Equal(("poison", "items-0@1"), (deadLetter.Value, Encoding.UTF8.GetString(deadLetter.Headers.Single(header => header.Key == "dead-letter.origin").Value!)));
         Assert.StartsWith("items-0@1: ", await bed.ErrorAsync(await bed.CreateAsync("strict", "calling", "topics=items", "dead-letters=off")), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_topic_that_is_deleted_under_a_connector_is_made_again_before_its_records_time_out()
+    public async Task Deleted_topic_is_recreated_before_its_records_time_out()
     {
-        await using var bed = await ConnectBed.StartAsync(options => options.WithKind("calling", _ => new CallingSink(batch => Assert.Empty(batch.Rows()))));
+        await using var bed = await ConnectHarness.StartAsync(options => options.WithKind("calling", _ => new CallingSink(batch => Assert.Empty(batch.Rows()))));
         await bed.ProduceAsync("items", ("a", "poison"));
         var connector = await bed.CreateAsync("sink", "calling", "topics=items");
         await bed.StatusAsync(connector, status => status.DeadLetters == 1);
@@ -146,9 +146,9 @@ public sealed class WorkerTests
     }
 
     [Fact]
-    public async Task A_sink_lags_by_all_records_of_a_topic_that_was_created_again()
+    public async Task Lag_of_a_sink_counts_all_records_of_a_recreated_topic()
     {
-        await using var bed = await ConnectBed.StartAsync(options => options.WithKind("calling", _ => new CallingSink(_ => { })));
+        await using var bed = await ConnectHarness.StartAsync(options => options.WithKind("calling", _ => new CallingSink(_ => { })));
         await bed.ProduceAsync("items", ("a", "{}"), ("b", "{}"), ("c", "{}"));
         var connector = await bed.CreateAsync("sink", "calling", "topics=items");
         await bed.StatusAsync(connector, status => status.Records == 3);
@@ -161,7 +161,7 @@ public sealed class WorkerTests
     }
 
     [Fact]
-    public async Task The_command_line_leads_a_connector_through_its_life()
+    public async Task CLI_manages_the_lifecycle_of_a_connector()
     {
         await using var bed = await StartAsync();
         var file = Path.Combine(bed.Folder, "connectors.hocon");
@@ -184,7 +184,7 @@ public sealed class WorkerTests
         Task<CliRun> RunAsync(params string[] words) => CliRun.OfAsync(["connect", .. words, "-b", bed.Node.Bootstrap, "--timeout", "90"]);
     }
 
-    private static Task<ConnectBed> StartAsync() => ConnectBed.StartAsync(options => options.WithKind("numbers", context => new NumbersSource(context)));
+    private static Task<ConnectHarness> StartAsync() => ConnectHarness.StartAsync(options => options.WithKind("numbers", context => new NumbersSource(context)));
 
     private sealed class CallingSink(Action<SinkBatch> write) : SinkConnector
     {

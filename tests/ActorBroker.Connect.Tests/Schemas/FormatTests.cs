@@ -59,7 +59,7 @@ public sealed class FormatTests
     [InlineData("{'oneOf':[{'type':'boolean'}]}", "{'allOf':[{'type':'boolean'}]}", true, true)]
     [InlineData("{'dependentSchemas':{'a':{'required':['b']}}}", "{'dependentSchemas':{}}", true, false)]
     [InlineData("{'required':['a']}", "{'required':['b']}", false, false)]
-    public void A_json_schema_reads_what_is_a_part_of_it(string old, string next, bool isBackward, bool isForward) => Check("JSON", old, next, isBackward, isForward);
+    public void Json_schema_is_compatible_with_a_subset_of_itself(string old, string next, bool isBackward, bool isForward) => Check("JSON", old, next, isBackward, isForward);
 
     [Theory]
     [InlineData("message M { int32 a = 1; }", "message M { int64 b = 1; optional string c = 2; /* } */ }", true, true)]
@@ -73,7 +73,7 @@ public sealed class FormatTests
     [InlineData("message M { int32 a = 1; int32 b = 2; }", "message M { oneof o { int32 a = 1; int32 b = 2; } }", false, true)]
     [InlineData("message M { oneof o { int32 a = 1; } }", "message M { oneof o { int32 a = 1; int32 b = 2; } }", true, false)]
     [InlineData("message M { M a = 1; }", "import 'google/protobuf/timestamp.proto'; option go_package = 'x//y'; message M { google.protobuf.Timestamp a = 1; }", false, false)]
-    public void Protobuf_keeps_what_is_on_the_wire(string old, string next, bool isBackward, bool isForward)
+    public void Protobuf_compatibility_follows_the_wire_format(string old, string next, bool isBackward, bool isForward)
     {
         Check("PROTOBUF", Proto3 + old, Proto3 + next, isBackward, isForward);
         var text = (ProtobufSchema)Parse("PROTOBUF", Proto3 + next);
@@ -89,7 +89,7 @@ public sealed class FormatTests
     [InlineData("PROTOBUF", Proto3 + "import public 'default'; message M { N n = 1; }", "No file is read")]
     [InlineData("PROTOBUF", Proto3 + "message M { N n = 1; }", "line 1")]
     [InlineData("XML", "<a/>", "schemaType")]
-    public void What_is_no_schema_or_reaches_outside_is_refused(string type, string text, string why) =>
+    public void Invalid_schema_or_external_reference_is_rejected(string type, string text, string why) =>
         Assert.Contains(why, Assert.Throws<RegistryException>(() => Parse(type, text)).Message, StringComparison.Ordinal);
 
     [Fact]
@@ -100,9 +100,9 @@ public sealed class FormatTests
         var file = new Uri(Path.Combine(folder.Path, "part"));
         File.WriteAllText(file.LocalPath, "{}");
 
-        What_is_no_schema_or_reaches_outside_is_refused("JSON", $"{{'$ref':'{server.Address}/part'}}", "Nothing is fetched");
-        What_is_no_schema_or_reaches_outside_is_refused("JSON", $"{{'$ref':'{file}'}}", "Nothing is fetched");
-        What_is_no_schema_or_reaches_outside_is_refused("PROTOBUF", $"{Proto3}import '{file.AbsolutePath}';", "relative");
+        Invalid_schema_or_external_reference_is_rejected("JSON", $"{{'$ref':'{server.Address}/part'}}", "Nothing is fetched");
+        Invalid_schema_or_external_reference_is_rejected("JSON", $"{{'$ref':'{file}'}}", "Nothing is fetched");
+        Invalid_schema_or_external_reference_is_rejected("PROTOBUF", $"{Proto3}import '{file.AbsolutePath}';", "relative");
         Assert.Empty(server.Requests);
     }
 
@@ -115,11 +115,11 @@ public sealed class FormatTests
     [InlineData("PROTOBUF", "option ", "(a).", 100_000)]
     [InlineData("PROTOBUF", "package ", "a.", 100_000)]
     [InlineData("PROTOBUF", "", "e3t7", 100_000)]    // nested groups
-    public void Depth_overflows_no_stack(string type, string start, string step, int steps) =>
+    public void Deep_nesting_does_not_overflow_the_stack(string type, string start, string step, int steps) =>
         Assert.Throws<RegistryException>(() => Parse(type, start + string.Concat(Enumerable.Repeat(step, steps))));
 
     [Fact]
-    public void Nor_does_a_descriptor_of_messages_in_messages()
+    public void Deeply_nested_descriptor_does_not_overflow_the_stack()
     {
         const byte MessageOfFile = 0x22, NestedMessage = 0x1a;
         var bytes = Enumerable.Range(0, 90_000).Reverse().Select(inner => 4 * inner)
@@ -128,7 +128,7 @@ public sealed class FormatTests
     }
 
     [Fact]
-    public void Nor_do_flat_schemas_whose_references_make_chains()
+    public void Long_reference_chain_does_not_overflow_the_stack()
     {
         var links = Enumerable.Range(1, 4000);
         var avro = $"[{{'type':'fixed','name':'R0','size':1}},{string.Join(',', links.Select(i => $"{{'type':'record','name':'R{i}','fields':[{{'name':'a','type':'R{i - 1}'}},{{'name':'b','type':'R{i - 1}'}}]}}"))}]";
@@ -141,7 +141,7 @@ public sealed class FormatTests
         AvroSchema Chained() => new("\"R4000\"", [new("all", avro.Replace('\'', '"'))]);
     }
 
-    private static IParsedSchema Parse(string type, string text) => Candidate.Parse(new(), new(type, text.Replace('\'', '"'), []));
+    private static IParsedSchema Parse(string type, string text) => CandidateSchema.Parse(new(), new(type, text.Replace('\'', '"'), []));
 
     private static string? Problem(string type, string reader, string writer) => Parse(type, reader).FindProblemReading(Parse(type, writer), new(default));
 

@@ -12,21 +12,21 @@ namespace ActorBroker.Connect.Tests.Schemas;
 public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture<RegistryTests.Cluster>
 {
     private SchemaRegistry[] _registries = [.. Enumerable.Range(0, 3).Select(_ => new SchemaRegistry(cluster.Bed.System))];
-    private int _asked;
+    private int _requestCount;
 
     [Fact]
-    public async Task Rivals_agree_also_after_compaction_and_no_id_comes_again()
+    public async Task Concurrent_registries_agree_after_compaction_and_never_reuse_an_id()
     {
-        await AskAsync("PUT config/race", new { compatibility = "none" });
+        await RequestAsync("PUT config/race", new { compatibility = "none" });
         var ids = await Task.WhenAll(Enumerable.Range(0, 16).Select(i => RegisterAsync("race", Record($"f{i / 2}"))));
         Assert.All(ids.Chunk(2), pair => Assert.Equal(pair[0], pair[1]));
         Assert.Equal(8, ids.Distinct().Count());
-        Assert.Equal("[1,2,3,4,5,6,7,8]", await AskAsync("GET subjects/race/versions"));
+        Assert.Equal("[1,2,3,4,5,6,7,8]", await RequestAsync("GET subjects/race/versions"));
 
         var erased = await RegisterAsync("erased", Record("secret"));
-        await AskAsync("DELETE subjects/erased");
-        await AskAsync("DELETE subjects/erased?permanent=true");
-        var before = await AskAsync("GET schemas");
+        await RequestAsync("DELETE subjects/erased");
+        await RequestAsync("DELETE subjects/erased?permanent=true");
+        var before = await RequestAsync("GET schemas");
         await cluster.Bed.Client.Admin.AlterConfigsAsync(
             SchemaRegistry.Topic, new Dictionary<string, string> { ["segment.ms"] = "100", ["min.cleanable.dirty.ratio"] = "0", ["delete.retention.ms"] = "0" });
         await Eventually.TrueAsync(
@@ -35,19 +35,19 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
                 await cluster.Bed.ProduceAsync(SchemaRegistry.Topic, ("of a stranger", "{"));
                 return !(await cluster.Node.ReadAsync(SchemaRegistry.Topic)).Any(record => record.Value?.Span.IndexOf("secret"u8) >= 0);
             },
-            ConnectBed.Patience);
+            ConnectHarness.TimeLimit);
 
         _registries = [new(cluster.Bed.System)];
-        Assert.Equal(before, await AskAsync("GET schemas"));
+        Assert.Equal(before, await RequestAsync("GET schemas"));
         Assert.Equal(erased + 1, await RegisterAsync("erased", Record("another")));
     }
 
     [Fact]
-    public async Task Versions_are_deleted_softly_and_then_for_good()
+    public async Task Versions_are_soft_deleted_before_they_are_permanently_deleted()
     {
         var (first, second) = (await RegisterAsync("life", Record("x", "y")), await RegisterAsync("life", Record("x")));
         Assert.Equal(first, await RegisterAsync("twin", Record("x", "y")));
-        (string Request, string Answer)[] steps =
+        (string Request, string Response)[] steps =
         [
             ($"GET schemas/ids/{first}/subjects", """["life","twin"]"""), ("GET subjects?subjectPrefix=li", """["life"]"""),
             ("GET subjects/nobody/versions", "40401"), ("GET subjects/life/versions/3", "40402"), ("GET subjects/life/versions/0", "42202"), ("GET config/life", "40408"),
@@ -57,16 +57,16 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
             ("DELETE subjects/life?permanent=true", "40405"), ("DELETE subjects/life", "[1]"), ("DELETE subjects/life", "40404"), ("GET subjects?subjectPrefix=li", "[]"),
             ("DELETE subjects/life?permanent=true", "[1,2]"), ($"GET schemas/ids/{second}", "40403"), ($"GET schemas/ids/{first}/versions", """[{"subject":"twin","version":1}]"""),
         ];
-        foreach (var step in steps) Assert.Equal(step, (step.Request, await AskAsync(step.Request)));
-        Assert.Equal("40403", await AskAsync("POST subjects/twin", Record("x")));
-        Assert.Equal("409", await AskAsync("POST subjects/twin/versions", Record("z")));
-        Assert.Equal("42203", await AskAsync("PUT config", new { compatibility = "SIDEWAYS" }));
+        foreach (var step in steps) Assert.Equal(step, (step.Request, await RequestAsync(step.Request)));
+        Assert.Equal("40403", await RequestAsync("POST subjects/twin", Record("x")));
+        Assert.Equal("409", await RequestAsync("POST subjects/twin/versions", Record("z")));
+        Assert.Equal("42203", await RequestAsync("PUT config", new { compatibility = "SIDEWAYS" }));
     }
 
     [Fact]
-    public async Task A_level_says_in_which_direction_and_how_far_back()
+    public async Task Compatibility_level_sets_the_direction_and_the_transitivity()
     {
-        await AskAsync("PUT config/levels", new { compatibility = "NONE" });
+        await RequestAsync("PUT config/levels", new { compatibility = "NONE" });
         await RegisterAsync("levels", Record("a", "b"));
         await RegisterAsync("levels", Record("b", "c"));
         Given[] candidates = [Record("b"), Record("c"), Record("b", "c"), Record("a", "b", "c")];
@@ -74,9 +74,9 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
             [("NONE", "++++"), ("BACKWARD", "+++-"), ("BACKWARD_TRANSITIVE", "+---"), ("FORWARD", "--++"), ("FORWARD_TRANSITIVE", "---+"), ("FULL", "--+-"), ("FULL_TRANSITIVE", "----")];
         foreach (var each in levels)
         {
-            await AskAsync("PUT config/levels", new { compatibility = each.Level });
-            var answers = await Task.WhenAll(candidates.Select(candidate => AskAsync("POST compatibility/subjects/levels/versions", candidate)));
-            Assert.Equal(each, (each.Level, string.Concat(answers.Select(answer => (bool)JsonNode.Parse(answer)!["is_compatible"]! ? '+' : '-'))));
+            await RequestAsync("PUT config/levels", new { compatibility = each.Level });
+            var responses = await Task.WhenAll(candidates.Select(candidate => RequestAsync("POST compatibility/subjects/levels/versions", candidate)));
+            Assert.Equal(each, (each.Level, string.Concat(responses.Select(response => (bool)JsonNode.Parse(response)!["is_compatible"]! ? '+' : '-'))));
         }
     }
 
@@ -84,20 +84,20 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
     [InlineData("AVRO", "x.Part", "{'type':'fixed','name':'x.Part','size':1}", "{'type':'array','items':'x.Part'}")]
     [InlineData("JSON", "part.json", "{'$defs':{'p':{'const':1}}}", "{'$id':'https://example.com/whole.json','items':{'$ref':'part.json#/$defs/p'}}")]
     [InlineData("PROTOBUF", "x/part.proto", "package x; message Part { required int32 a = 1; }", "import 'x/part.proto'; message Whole { optional x.Part part = 1; }")]
-    public async Task References_are_followed_and_hold_on_to_what_they_name(string type, string name, string part, string whole)
+    public async Task References_are_resolved_and_prevent_deletion_of_their_targets(string type, string name, string part, string whole)
     {
         var subject = $"{type}-part";
-        await AskAsync($"PUT config/{subject}", new { compatibility = "NONE" });
+        await RequestAsync($"PUT config/{subject}", new { compatibility = "NONE" });
         await RegisterAsync(subject, new(part.Replace('\'', '"'), type));
         await RegisterAsync(subject, new(part.Replace('\'', '"').Replace('1', '2'), type));
         var id = await RegisterAsync(type, Whole(1));
 
-        Assert.Equal("42201", await AskAsync($"POST subjects/{type}/versions", Whole(3)));
-        Assert.Equal("409", await AskAsync($"POST subjects/{type}/versions", Whole(-1)));
-        Assert.Equal("40301", await AskAsync($"POST subjects/{type}/versions", Whole(1), (_, topic) => topic == type));
-        Assert.Equal($"[{id}]", await AskAsync($"GET subjects/{subject}/versions/1/referencedby"));
-        Assert.Equal("42206", await AskAsync($"DELETE subjects/{subject}"));
-        Assert.Equal(id, await RegisterAsync(type, Whole(1) with { Schema = await AskAsync($"GET schemas/ids/{id}/schema?format=serialized") }));
+        Assert.Equal("42201", await RequestAsync($"POST subjects/{type}/versions", Whole(3)));
+        Assert.Equal("409", await RequestAsync($"POST subjects/{type}/versions", Whole(-1)));
+        Assert.Equal("40301", await RequestAsync($"POST subjects/{type}/versions", Whole(1), (_, topic) => topic == type));
+        Assert.Equal($"[{id}]", await RequestAsync($"GET subjects/{subject}/versions/1/referencedby"));
+        Assert.Equal("42206", await RequestAsync($"DELETE subjects/{subject}"));
+        Assert.Equal(id, await RegisterAsync(type, Whole(1) with { Schema = await RequestAsync($"GET schemas/ids/{id}/schema?format=serialized") }));
 
         Given Whole(int version) => new(whole.Replace('\'', '"'), type, [new(name, subject, version)]);
     }
@@ -107,32 +107,32 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
     {
         const string Post = "POST subjects/moved/versions";
         Given late = Record("late") with { Id = 9000, Version = 7 }, early = Record("early") with { Id = 8000, Version = 3 };
-        Assert.Equal("42205", await AskAsync(Post, late));
-        Assert.Equal("""{"mode":"IMPORT"}""", await AskAsync("PUT mode/moved", new { mode = "IMPORT" }));
-        Assert.Equal("40301", await AskAsync(Post, late, (_, topic) => topic == "moved"));
+        Assert.Equal("42205", await RequestAsync(Post, late));
+        Assert.Equal("""{"mode":"IMPORT"}""", await RequestAsync("PUT mode/moved", new { mode = "IMPORT" }));
+        Assert.Equal("40301", await RequestAsync(Post, late, (_, topic) => topic == "moved"));
         foreach (var schema in new[] { late, early, late }) Assert.Equal(schema.Id, await RegisterAsync("moved", schema));
         Given[] conflicts = [early with { Id = 9000, Version = 8 }, early with { Id = 8001 }, Record()];
-        foreach (var schema in conflicts) Assert.Equal("42205", await AskAsync(Post, schema));
-        await AskAsync("DELETE mode/moved");
+        foreach (var schema in conflicts) Assert.Equal("42205", await RequestAsync(Post, schema));
+        await RequestAsync("DELETE mode/moved");
 
         _registries = [new(cluster.Bed.System)];
         Assert.Equal(9001, await RegisterAsync("moved", Record()));
-        Assert.Equal("[3,7,8]", await AskAsync("GET subjects/moved/versions"));
-        Assert.Equal(early.Schema, await AskAsync("GET schemas/ids/8000/schema"));
-        Assert.Equal("42205", await AskAsync("PUT mode/moved", new { mode = "IMPORT" }));
-        await AskAsync("PUT mode/moved?force=true", new { mode = "IMPORT" });
-        Assert.Equal("""{"mode":"IMPORT"}""", await AskAsync("GET mode/moved"));
+        Assert.Equal("[3,7,8]", await RequestAsync("GET subjects/moved/versions"));
+        Assert.Equal(early.Schema, await RequestAsync("GET schemas/ids/8000/schema"));
+        Assert.Equal("42205", await RequestAsync("PUT mode/moved", new { mode = "IMPORT" }));
+        await RequestAsync("PUT mode/moved?force=true", new { mode = "IMPORT" });
+        Assert.Equal("""{"mode":"IMPORT"}""", await RequestAsync("GET mode/moved"));
     }
 
     [Fact]
     public async Task A_read_only_subject_serves_known_schemas_and_refuses_changes()
     {
         var id = await RegisterAsync("frozen", Record("p", "q"));
-        Assert.Equal("42204", await AskAsync("PUT mode/frozen", new { mode = "ICE" }));
-        await AskAsync("PUT mode/frozen", new { mode = "READONLY" });
+        Assert.Equal("42204", await RequestAsync("PUT mode/frozen", new { mode = "ICE" }));
+        await RequestAsync("PUT mode/frozen", new { mode = "READONLY" });
         Assert.Equal(id, await RegisterAsync("frozen", Record("p", "q")));
-        Assert.Equal("42205", await AskAsync("POST subjects/frozen/versions", Record("p")));
-        Assert.Equal("42205", await AskAsync("DELETE subjects/frozen"));
+        Assert.Equal("42205", await RequestAsync("POST subjects/frozen/versions", Record("p")));
+        Assert.Equal("42205", await RequestAsync("DELETE subjects/frozen"));
     }
 
     [Fact]
@@ -140,21 +140,21 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
     {
         await RegisterAsync("gone", Record("g", "h"));
         await RegisterAsync("gone", Record("g"));
-        await AskAsync("DELETE subjects/gone/versions/1");
-        Assert.Equal("[1]", await AskAsync("GET subjects/gone/versions?deletedOnly=true"));
-        Assert.Equal("[]", await AskAsync("GET subjects?subjectPrefix=gone&deletedOnly=true"));
-        await AskAsync("DELETE subjects/gone");
-        Assert.Equal("""["gone"]""", await AskAsync("GET subjects?subjectPrefix=gone&deletedOnly=true"));
+        await RequestAsync("DELETE subjects/gone/versions/1");
+        Assert.Equal("[1]", await RequestAsync("GET subjects/gone/versions?deletedOnly=true"));
+        Assert.Equal("[]", await RequestAsync("GET subjects?subjectPrefix=gone&deletedOnly=true"));
+        await RequestAsync("DELETE subjects/gone");
+        Assert.Equal("""["gone"]""", await RequestAsync("GET subjects?subjectPrefix=gone&deletedOnly=true"));
     }
 
     [Fact]
     public async Task A_config_is_kept_or_refused()
     {
-        await AskAsync("PUT config/tuned", new { compatibility = "FULL" });
-        Assert.Equal("""{"normalize":true}""", await AskAsync("PUT config/tuned", new { normalize = true }));
-        Assert.Equal("42205", await AskAsync("PUT config/tuned", new { compatibility = "NONE", alias = "other" }));
-        Assert.Equal("""{"compatibilityLevel":"FULL","normalize":true}""", await AskAsync("DELETE config/tuned"));
-        Assert.Equal("40408", await AskAsync("GET config/tuned"));
+        await RequestAsync("PUT config/tuned", new { compatibility = "FULL" });
+        Assert.Equal("""{"normalize":true}""", await RequestAsync("PUT config/tuned", new { normalize = true }));
+        Assert.Equal("42205", await RequestAsync("PUT config/tuned", new { compatibility = "NONE", alias = "other" }));
+        Assert.Equal("""{"compatibilityLevel":"FULL","normalize":true}""", await RequestAsync("DELETE config/tuned"));
+        Assert.Equal("40408", await RequestAsync("GET config/tuned"));
     }
 
     [Theory]
@@ -163,7 +163,7 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
     [InlineData("{'type':'array','items':{'type':'enum','name':'E','symbols':['A']}}", "['A']", "['B']")]
     public async Task The_default_of_a_new_Avro_field_must_have_its_type(string type, string good, string bad)
     {
-        Assert.Equal("42201", await AskAsync($"POST subjects/default{bad.Length}/versions", With(bad)));
+        Assert.Equal("42201", await RequestAsync($"POST subjects/default{bad.Length}/versions", With(bad)));
         await RegisterAsync($"default{bad.Length}", With(good));
 
         Given With(string value) =>
@@ -184,7 +184,7 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
     public async Task A_descriptor_is_returned_as_the_text_of_the_same_schema(string text)
     {
         var id = await RegisterAsync($"descriptor{text.Length}", new(new ProtobufSchema(text, []).Serialized, "PROTOBUF"));
-        var returned = await AskAsync($"GET schemas/ids/{id}/schema");
+        var returned = await RequestAsync($"GET schemas/ids/{id}/schema");
         Assert.StartsWith("syntax = ", returned, StringComparison.Ordinal);
         Assert.Equal(id, await RegisterAsync($"descriptor{text.Length}", new(returned, "PROTOBUF")));
     }
@@ -193,32 +193,32 @@ public sealed class RegistryTests(RegistryTests.Cluster cluster) : IClassFixture
 
     private async Task<int> RegisterAsync(string subject, Given schema)
     {
-        var answer = await AskAsync($"POST subjects/{subject}/versions", schema);
-        Assert.StartsWith("{", answer, StringComparison.Ordinal);
-        return (int)JsonNode.Parse(answer)!["id"]!;
+        var response = await RequestAsync($"POST subjects/{subject}/versions", schema);
+        Assert.StartsWith("{", response, StringComparison.Ordinal);
+        return (int)JsonNode.Parse(response)!["id"]!;
     }
 
     /// <returns>The body, or the code of the error.</returns>
-    private async Task<string> AskAsync(string line, object? body = null, Func<AccessOperation, string?, bool>? allows = null)
+    private async Task<string> RequestAsync(string line, object? body = null, Func<AccessOperation, string?, bool>? allows = null)
     {
-        using var patience = new CancellationTokenSource(ConnectBed.Patience);
+        using var timeout = new CancellationTokenSource(ConnectHarness.TimeLimit);
         var parts = $"{line}?".Split(' ', '?');
         var request = new RegistryRequest(parts[0], parts[1].Split('/'), HttpUtility.ParseQueryString(parts[2]).Get, RegistryJson.Write(body));
-        var answer = await _registries[_asked++ % _registries.Length].AnswerAsync(request with { Allows = allows ?? request.Allows }, patience.Token);
-        Assert.True(answer.Status < 500, answer.Body);
-        return answer.Status == 200 ? answer.Body : JsonNode.Parse(answer.Body)!["error_code"]!.ToString();
+        var response = await _registries[_requestCount++ % _registries.Length].AnswerAsync(request with { Allows = allows ?? request.Allows }, timeout.Token);
+        Assert.True(response.Status < 500, response.Body);
+        return response.Status == 200 ? response.Body : JsonNode.Parse(response.Body)!["error_code"]!.ToString();
     }
 
     public sealed class Cluster : IAsyncLifetime
     {
         internal BrokerNode Node { get; private set; } = null!;
 
-        internal ConnectBed Bed { get; private set; } = null!;
+        internal ConnectHarness Bed { get; private set; } = null!;
 
         public async Task InitializeAsync()
         {
             Node = await BrokerNode.StartAsync(new() { Set = ["broker.storage.retention-check-interval=1s"] });
-            Bed = new ConnectBed(Node.Bootstrap);
+            Bed = new ConnectHarness(Node.Bootstrap);
             await Bed.Client.Admin.CreateTopicAsync(new(SchemaRegistry.Topic));    // not compacted, as after auto-creation by a client
         }
 

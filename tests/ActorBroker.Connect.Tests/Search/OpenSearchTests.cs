@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Tests.Search;
 
 [Collection(nameof(SinkServers))]
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class OpenSearchTests(SinkServers servers, SharedBed shared) : IClassFixture<SharedBed>
+public sealed class OpenSearchTests(SinkServers servers, SharedHarness shared) : IClassFixture<SharedHarness>
 {
     private static readonly (string?, string?) Truncate = ("{}", """{"op":"t","source":{},"after":null}""");
 
@@ -113,13 +113,13 @@ public sealed class OpenSearchTests(SinkServers servers, SharedBed shared) : ICl
     private async Task<SinkDriver> StartAsync()
     {
         await servers.SearchAsync(HttpMethod.Delete, "items*");
-        await shared.Bed.Client.Admin.EnsureTopicAsync(new NewTopic("items", 1));
+        await shared.Harness.Client.Admin.EnsureTopicAsync(new NewTopic("items", 1));
         return await SinkAsync("first");
     }
 
     private async Task<SinkDriver> SinkAsync(string lineage, params string[] settings)
     {
-        var context = shared.Bed.Context("search", [$"to={await servers.SearchAsync()}", .. settings]) with { Lineage = lineage };
+        var context = shared.Harness.Context("search", [$"to={await servers.SearchAsync()}", .. settings]) with { Lineage = lineage };
         return new(() => new SearchSink(context));
     }
 }

@@ -17,29 +17,29 @@ internal sealed class SearchModel
     public int BytesMax { get; set; } = int.MaxValue;
 
     /// <summary>Injects an error for a bulk item, given its ID.</summary>
-    public Func<string, (int Status, string Type)?> Trouble { get; set; } = _ => null;
+    public Func<string, (int Status, string Type)?> InjectError { get; set; } = _ => null;
 
     public IEnumerable<string> Ids => _documents.Where(each => each.Value.Source is not null).Select(each => each.Key).Order();
 
     public JsonObject this[string id] => _documents[id].Source!;
 
-    public Reply Answer(Asked asked)
+    public Reply Respond(RecordedRequest request)
     {
         try
         {
-            if (asked.Body.Length > BytesMax) return new(413);
-            if (asked.Body.Length > 0) Assert.Equal(asked.Target == "/_bulk" ? "application/x-ndjson" : "application/json", asked.Headers["Content-Type"]);
-            if ((asked.Method, asked.Target) is ("GET", "/shop") or (_, "/shop/_mapping") && _mapping is null) return new(404, """{"error":{"type":"index_not_found_exception"},"status":404}""");
-            return new(200, JsonSerializer.Serialize($"{asked.Method} {asked.Target}" switch
+            if (request.Body.Length > BytesMax) return new(413);
+            if (request.Body.Length > 0) Assert.Equal(request.Target == "/_bulk" ? "application/x-ndjson" : "application/json", request.Headers["Content-Type"]);
+            if ((request.Method, request.Target) is ("GET", "/shop") or (_, "/shop/_mapping") && _mapping is null) return new(404, """{"error":{"type":"index_not_found_exception"},"status":404}""");
+            return new(200, JsonSerializer.Serialize($"{request.Method} {request.Target}" switch
             {
                 "GET /" => new { version = new { number = "8.15.0" } },
                 "GET /shop" => new { shop = new { mappings = _mapping, settings = new { index = new { uuid = "first" } } } },
-                "PUT /shop" when _mapping is null => Map(JsonNode.Parse(asked.Body)!["mappings"]),
-                "PUT /shop/_mapping" => Map(JsonNode.Parse(asked.Body)),
-                "POST /_bulk" => Bulk(asked.Body),
-                "POST /_mget" or "POST /_mget?_source_includes=actorbroker" => Get(JsonNode.Parse(asked.Body)!["docs"]!.AsArray(), asked.Target == "/_mget"),
-                "POST /shop/_refresh" when asked.Body.Length == 0 => Refresh(),
-                "POST /shop/_delete_by_query" => Delete(JsonNode.Parse(asked.Body)!["query"]!["bool"]!["filter"]!),
+                "PUT /shop" when _mapping is null => Map(JsonNode.Parse(request.Body)!["mappings"]),
+                "PUT /shop/_mapping" => Map(JsonNode.Parse(request.Body)),
+                "POST /_bulk" => Bulk(request.Body),
+                "POST /_mget" or "POST /_mget?_source_includes=actorbroker" => Get(JsonNode.Parse(request.Body)!["docs"]!.AsArray(), request.Target == "/_mget"),
+                "POST /shop/_refresh" when request.Body.Length == 0 => Refresh(),
+                "POST /shop/_delete_by_query" => Delete(JsonNode.Parse(request.Body)!["query"]!["bool"]!["filter"]!),
                 var other => throw new XunitException($"no handler found for {other}"),
             }));
         }
@@ -76,7 +76,7 @@ internal sealed class SearchModel
             Assert.InRange(Encoding.UTF8.GetByteCount(id), 1, 512);
             var isLate = _documents.TryGetValue(id, out var old) && old.Version > version;
             var item = new JsonObject { ["_index"] = "shop", ["_id"] = id, ["status"] = old.Source is not null ? 200 : source is null ? 404 : 201 };
-            if ((Trouble(id) ?? (isLate ? (409, "version_conflict_engine_exception") : null)) is var (status, type))
+            if ((InjectError(id) ?? (isLate ? (409, "version_conflict_engine_exception") : null)) is var (status, type))
             {
                 (errors, item["status"], item["error"]) = (true, status, new JsonObject { ["type"] = type, ["reason"] = $"[{id}]" });
             }

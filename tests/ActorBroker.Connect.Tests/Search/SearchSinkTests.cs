@@ -8,7 +8,7 @@ using Change = ActorBroker.Client.ConsumeResult<byte[], byte[]>;
 
 namespace ActorBroker.Connect.Tests.Search;
 
-public sealed class SearchSinkTests(SharedBed shared) : IClassFixture<SharedBed>, IAsyncLifetime
+public sealed class SearchSinkTests(SharedHarness shared) : IClassFixture<SharedHarness>, IAsyncLifetime
 {
     private const string Truncate = """{"op":"t","source":{},"after":null}""";
     private readonly SearchModel _index = new();
@@ -17,8 +17,8 @@ public sealed class SearchSinkTests(SharedBed shared) : IClassFixture<SharedBed>
 
     public async Task InitializeAsync()
     {
-        _server = await WebServer.StartAsync(_index.Answer);
-        await shared.Bed.Client.Admin.EnsureTopicAsync(new NewTopic("Shop", 2));
+        _server = await WebServer.StartAsync(_index.Respond);
+        await shared.Harness.Client.Admin.EnsureTopicAsync(new NewTopic("Shop", 2));
     }
 
     public async Task DisposeAsync() => await _server.DisposeAsync();
@@ -26,10 +26,10 @@ public sealed class SearchSinkTests(SharedBed shared) : IClassFixture<SharedBed>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task The_index_equals_the_table_whatever_is_refused_or_comes_again(int seed)
+    public async Task Index_equals_the_table_despite_rejections_and_redeliveries(int seed)
     {
         var (random, table) = (new Random(seed), new SortedDictionary<int, (long Small, long Large)>());
-        _index.Trouble = _ => random.Next(8) == 0 ? (429, "es_rejected_execution_exception") : null;
+        _index.InjectError = _ => random.Next(8) == 0 ? (429, "es_rejected_execution_exception") : null;
         List<Change[]> batches = [];
         while (batches.Count < 12)
         {
@@ -60,7 +60,7 @@ public sealed class SearchSinkTests(SharedBed shared) : IClassFixture<SharedBed>
     }
 
     [Fact]
-    public async Task Unchanged_fields_stay_when_they_were_flattened_and_are_named_when_they_were_never_there()
+    public async Task Unchanged_flattened_fields_are_kept_and_missing_ones_are_listed()
     {
         await WriteAsync(Row("1", """{"spec_size":3,"dropped":1}"""), Row("1", """{"_unchanged":["spec","text"]}"""));
         Assert.Equal(["spec_size", "actorbroker"], _index["1"].Select(field => field.Key));
@@ -79,23 +79,23 @@ public sealed class SearchSinkTests(SharedBed shared) : IClassFixture<SharedBed>
     [Theory]
     [InlineData(403, "cluster_block_exception")]
     [InlineData(400, "index_closed_exception")]
-    public async Task Trouble_of_the_index_makes_no_dead_letters(int status, string type)
+    public async Task Index_failure_stops_the_sink_without_dead_letters(int status, string type)
     {
-        _index.Trouble = _ => (status, type);
+        _index.InjectError = _ => (status, type);
         Assert.Contains(type, (await Assert.ThrowsAsync<ConnectorException>(() => WriteAsync(Row("1", "{}")))).Message);
     }
 
     [Fact]
-    public async Task A_key_that_has_moved_to_another_partition_is_not_dropped_in_silence() =>
+    public async Task Key_that_moved_to_another_partition_is_not_silently_dropped() =>
         Assert.Contains("higher version from Shop-0", Assert.Single(await WriteAsync(Row("1", "{}") with { Offset = new(100) }, Row("1", "{}", partition: 1))));
 
     [Fact]
-    public async Task A_topic_gets_into_its_index_but_for_what_does_not_fit_the_mapping()
+    public async Task Topic_is_indexed_except_records_that_violate_the_mapping()
     {
-        _index.Trouble = id => id == "2" ? (400, "document_parsing_exception") : null;
-        await shared.Bed.ProduceAsync("goods", ("""{"id":1}""", """{"op":"c","source":{},"after":{"price":5}}"""), ("2", """{"price":"low"}"""));
-        await shared.Bed.CreateAsync("find", "opensearch", "topics=goods", "route=shop", $"to={_server.Address}");
-        Assert.Equal("2", Assert.Single(await shared.Bed.ReadAsync("find-dead-letters", 1)).Key);
+        _index.InjectError = id => id == "2" ? (400, "document_parsing_exception") : null;
+        await shared.Harness.ProduceAsync("goods", ("""{"id":1}""", """{"op":"c","source":{},"after":{"price":5}}"""), ("2", """{"price":"low"}"""));
+        await shared.Harness.CreateAsync("find", "opensearch", "topics=goods", "route=shop", $"to={_server.Address}");
+        Assert.Equal("2", Assert.Single(await shared.Harness.ReadAsync("find-dead-letters", 1)).Key);
         Assert.Equal(5, (int)_index["1"]["price"]!);
     }
 
@@ -105,7 +105,7 @@ public sealed class SearchSinkTests(SharedBed shared) : IClassFixture<SharedBed>
     /// <returns>Why records were rejected.</returns>
     private async Task<IEnumerable<string>> WriteAsync(params Change[] records)
     {
-        await using var sink = new SearchSink(shared.Bed.Context("search", $"to={_server.Address}", "retry-pause=1ms", "retries=10"));
+        await using var sink = new SearchSink(shared.Harness.Context("search", $"to={_server.Address}", "retry-pause=1ms", "retries=10"));
         var batch = new SinkBatch(records, new Dictionary<TopicPartition, Offset>());
         await sink.WriteAsync(batch, default);
         return batch.Rejected.Values;

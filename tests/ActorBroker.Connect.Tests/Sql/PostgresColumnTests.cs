@@ -73,7 +73,7 @@ public sealed class PostgresColumnTests(PostgresServer server)
     }
 
     [SkippableFact]
-    public async Task Restored_table_of_release_1_0_is_widened_once_its_column_is_handed_over()
+    public async Task Restored_table_of_release_1_0_is_widened_once_its_column_is_marked_for_the_sink()
     {
         var (database, sink) = await StartAsync("CREATE TABLE items (id bigint PRIMARY KEY, v bigint, _origin text)");
         const string Remedy = """COMMENT ON COLUMN "items"."v" IS 'actorbroker: bigint'""";

@@ -17,14 +17,14 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
     public void Dispose() => _folder.Dispose();
 
     [SkippableTheory, MemberData(nameof(Both))]
-    public async Task It_conforms(bool isPostgres)
+    public async Task Sink_passes_the_conformance_check(bool isPostgres)
     {
         _database = isPostgres ? await server.CreateAsync() : null;
         await Conformance.CheckSinkAsync(() => Sink(), () => RunAsync("SELECT * FROM conformance ORDER BY _key"));
     }
 
     [SkippableTheory, MemberData(nameof(Both))]
-    public async Task Tables_are_made_and_widened_and_rows_deleted(bool isPostgres)
+    public async Task Tables_are_created_and_widened_and_rows_are_deleted(bool isPostgres)
     {
         _database = isPostgres ? await server.CreateAsync() : null;
 
@@ -37,7 +37,7 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
     }
 
     [SkippableTheory, MemberData(nameof(Both))]
-    public async Task A_batch_that_comes_again_in_parts_sets_nothing_back_and_has_the_same_records_rejected(bool isPostgres)
+    public async Task Batch_redelivered_in_parts_reverts_nothing_and_rejects_the_same_records(bool isPostgres)
     {
         _database = isPostgres ? await server.CreateAsync() : null;
         await RunAsync("CREATE TABLE items (id int PRIMARY KEY, n int CHECK (n > 0), body text NOT NULL)");
@@ -78,7 +78,7 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
     }
 
     [Theory, InlineData("DROP TABLE items"), InlineData("UPDATE actorbroker_positions SET next_offset = 0")]
-    public async Task A_target_that_has_lost_rows_stops_it(string loss)
+    public async Task Target_that_has_lost_rows_stops_the_sink(string loss)
     {
         await WriteAsync(0, (One, "{}"));
         await RunAsync(loss);
@@ -87,7 +87,7 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
     }
 
     [Fact]
-    public async Task Neither_a_field_named_like_its_own_nor_a_renamed_key_is_lost()
+    public async Task Field_with_a_reserved_name_is_kept_and_a_renamed_key_stops_the_sink()
     {
         await WriteAsync(0, (One, """{"_origin":"Spain"}"""));
 
@@ -96,7 +96,7 @@ public sealed class SqlSinkTests(PostgresServer server) : IClassFixture<Postgres
     }
 
     [Fact]
-    public async Task What_a_row_of_a_database_has_no_more_is_emptied()
+    public async Task Fields_missing_from_a_change_event_are_set_to_null()
     {
         await WriteAsync(0, (One, Change("""{"doc_a":1,"doc_b":2,"big_a":3}""")));
         await WriteAsync(1, (One, Change("""{"doc_a":6,"_unchanged":["big"]}""")));

@@ -10,7 +10,7 @@ namespace ActorBroker.Connect.Tests.Support;
 internal static class Batches
 {
     public static ConnectorContext Context(string folder, params string[] settings) =>
-        new("test", "first", new ConnectorSettings(ConnectBed.Settings(settings), new() { Folders = [folder], SecretsFolder = folder }), null!, TimeProvider.System);
+        new("test", "first", new ConnectorSettings(ConnectHarness.Settings(settings), new() { Folders = [folder], SecretsFolder = folder }), null!, TimeProvider.System);
 
     /// <summary>Creates a batch of the topic <c>items</c>.</summary>
     public static SinkBatch At(long start, params (string? Key, string? Value)[] records) => new(

@@ -45,7 +45,7 @@ public sealed class PostgresServer : IAsyncLifetime
     internal async Task<Func<Task>> CopyAsync()
     {
         await StopAsync("fast");
-        await ChildProcess.RunAsync("cp", ["-a", _data, $"{_data}-copy"], ConnectBed.Patience);
+        await ChildProcess.RunAsync("cp", ["-a", _data, $"{_data}-copy"], ConnectHarness.TimeLimit);
         Directory.Move($"{_data}-copy", $"{_data}/copy");
         await StartAsync();
         return async () =>
@@ -71,7 +71,7 @@ public sealed class PostgresServer : IAsyncLifetime
     private async Task RunAsync(string program, params string[] arguments)
     {
         string[] all = [.. Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] : (string[])[], $"{Programs}/{program}", "--pgdata", _data, .. arguments];
-        var (exitCode, output) = await ChildProcess.RunAsync(all[0], all[1..], ConnectBed.Patience);
+        var (exitCode, output) = await ChildProcess.RunAsync(all[0], all[1..], ConnectHarness.TimeLimit);
         Assert.True(exitCode == 0, output);
     }
 }
@@ -87,5 +87,5 @@ internal sealed record TestDatabase(string Address)
         return string.Join('\n', (await database.QueryAsync(sql, default)).Select(row => string.Join('|', row)));
     }
 
-    public Task BecomesAsync(string expected, string sql) => Eventually.GetAsync(() => RunAsync(sql), found => found == expected, ConnectBed.Patience, sql, expected);
+    public Task BecomesAsync(string expected, string sql) => Eventually.GetAsync(() => RunAsync(sql), found => found == expected, ConnectHarness.TimeLimit, sql, expected);
 }

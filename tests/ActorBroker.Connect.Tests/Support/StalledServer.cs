@@ -36,9 +36,9 @@ internal sealed class StalledServer : IAsyncDisposable
     /// <summary>Begins the responses once this many clients are waiting. Bytes that arrived earlier would be read on the caller's thread.</summary>
     public async Task BeginResponsesAsync(int clients = 1)
     {
-        await Eventually.TrueAsync(() => Volatile.Read(ref _requests) >= clients, ConnectBed.Patience);
+        await Eventually.TrueAsync(() => Volatile.Read(ref _requests) >= clients, ConnectHarness.TimeLimit);
         _released.SetResult();
-        await Eventually.TrueAsync(() => Volatile.Read(ref _stalled) >= clients, ConnectBed.Patience);
+        await Eventually.TrueAsync(() => Volatile.Read(ref _stalled) >= clients, ConnectHarness.TimeLimit);
     }
 
     public async ValueTask DisposeAsync()

@@ -48,7 +48,7 @@ public sealed class PyIcebergTests
     public async Task Every_type_survives_schema_changes_and_merges_and_filters_skip_files()
     {
         await ClientPrograms.PyIceberg.RequireAsync();
-        await using var bed = await ConnectBed.StartAsync();
+        await using var bed = await ConnectHarness.StartAsync();
         var table = new TableDriver(new FolderObjectStore(bed.Folder), new(Partitioning: "hour")) { Codecs = new(bed.Client) };
         var first = await table.Codecs.RegisterAsync("first", SchemaFormat.Avro, TypeOf(isEvolved: false), default);
         var second = await table.Codecs.RegisterAsync("second", SchemaFormat.Avro, TypeOf(isEvolved: true), default);
@@ -57,7 +57,7 @@ public sealed class PyIcebergTests
         var unmerged = table.Url!;
         foreach (var hour in (int[])[0, 0, 0, 0, 0, 0, 1, 2, -1]) await WriteAsync(first, hour, "{}");
 
-        Assert.Equal(["0 2 0 0 0 0", "9 4 1 1 0 0", "2 12"], await TableBed.PyIcebergAsync(Checks, unmerged, table.Url!));
+        Assert.Equal(["0 2 0 0 0 0", "9 4 1 1 0 0", "2 12"], await TableHarness.PyIcebergAsync(Checks, unmerged, table.Url!));
 
         async Task WriteAsync(RecordEncoder encoder, int hour, params string[] values) => Assert.Empty(await table.CommitAsync(
             values.Select(json => TableDriver.Record("k", null) with
@@ -91,7 +91,7 @@ public sealed class PyIcebergTests
         await table.CommitAsync(TableDriver.Record("1", null));
 
         Assert.Equal(7, (await table.RowsAsync()).Length);
-        Assert.Equal(["-4 -3 -2 -1 0 2 3", "1 1 1 1 1 1 1 0"], await TableBed.PyIcebergAsync(Script, table.Url!));
+        Assert.Equal(["-4 -3 -2 -1 0 2 3", "1 1 1 1 1 1 1 0"], await TableHarness.PyIcebergAsync(Script, table.Url!));
     }
 
     private static DataType TypeOf(bool isEvolved)

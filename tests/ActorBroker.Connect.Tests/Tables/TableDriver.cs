@@ -12,7 +12,7 @@ namespace ActorBroker.Connect.Tests.Tables;
 /// <summary>Writes a table without a cluster. Every step opens it again, as after a failover.</summary>
 internal sealed class TableDriver(IObjectStore store, TableLayout? layout = null)
 {
-    public TableSite Site { get; init; } = new(store);
+    public TableContext Site { get; init; } = new(store);
 
     public RecordCodecs Codecs { get; init; } = new((RegistryClient)null!);
 

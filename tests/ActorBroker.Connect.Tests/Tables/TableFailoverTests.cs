@@ -32,7 +32,7 @@ public sealed class TableFailoverTests(PostgresServer server) : IClassFixture<Po
     {
         await ClientPrograms.PyIceberg.RequireAsync();
         var (database, port) = (await server.CreateAsync(Schema), FreePorts.Take());
-        await using var bed = new ConnectBed($"127.0.0.1:{port}");
+        await using var bed = new ConnectHarness($"127.0.0.1:{port}");
         string[] store = ["--set", $"broker.object-store.url=\"{Directory.CreateDirectory($"{bed.Folder}/objects").FullName}\""];
         string[][] programs =
         [
@@ -77,7 +77,7 @@ public sealed class TableFailoverTests(PostgresServer server) : IClassFixture<Po
             Assert.Equal(
                 committed.Index().OrderBy(each => each.Index % 2).Select(each => $"{each.Index % 2} {each.Item.Offset} {each.Index}")
                     .Concat((await database.RunAsync("SELECT * FROM orders ORDER BY id")).Split('\n')),
-                await TableBed.PyIcebergAsync(Print, events["metadata"], orders["metadata"]));
+                await TableHarness.PyIcebergAsync(Print, events["metadata"], orders["metadata"]));
         }
         finally
         {
@@ -92,7 +92,7 @@ public sealed class TableFailoverTests(PostgresServer server) : IClassFixture<Po
         """);
 
     /// <summary>An aborted transaction, and a committed one whose records are numbered by their place in the list.</summary>
-    private static async Task ProduceAsync(ConnectBed bed, List<RecordMetadata> committed)
+    private static async Task ProduceAsync(ConnectHarness bed, List<RecordMetadata> committed)
     {
         await using var producer = bed.Client.CreateProducer<string, string>(new() { TransactionalId = Events });
         foreach (var commits in (bool[])[false, true])

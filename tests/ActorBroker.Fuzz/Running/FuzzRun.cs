@@ -8,7 +8,7 @@ namespace ActorBroker.Fuzz.Running;
 internal sealed class FuzzRun(FuzzTarget target, int seed)
 {
     /// <summary>The timeout for one input. It is generous, because the machine may be busy.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan InputTimeout = TimeSpan.FromSeconds(30);
 
     private const int InputsPerInspection = 500;
     private const int KindsMax = 20;
@@ -30,7 +30,7 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
     /// <summary>The longest that an input took.</summary>
     public TimeSpan Longest { get; private set; }
 
-    /// <param name="hang">Called for an input that exceeds <see cref="Patience"/>. The run then ends and abandons its thread.</param>
+    /// <param name="hang">Called for an input that exceeds <see cref="InputTimeout"/>. The run then ends and abandons its thread.</param>
     public IReadOnlyCollection<Finding> Run(long from, long count, Action<string> hang)
     {
         Exception? broken = null;
@@ -39,9 +39,9 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
         while (!worker.Join(250))
         {
             var began = Volatile.Read(ref _began);
-            if (began != 0 && Stopwatch.GetElapsedTime(began) > Patience)
+            if (began != 0 && Stopwatch.GetElapsedTime(began) > InputTimeout)
             {
-                hang($"{target.Name}, seed {seed}, input {Volatile.Read(ref _number)} takes longer than {Patience}. Again: "
+                hang($"{target.Name}, seed {seed}, input {Volatile.Read(ref _number)} takes longer than {InputTimeout}. Again: "
                     + $"dotnet run -c Release --project tests/ActorBroker.Fuzz -- --target {target.Name} --seed {seed} --from {_number} --inputs 1");
                 return _findings.Values;
             }
@@ -71,7 +71,7 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
             for (_number = from; _number < from + count && _findings.Count < KindsMax; _number++)
             {
                 var (made, bytes) = Make(_number);
-                One(made, bytes);
+                TryInput(made, bytes);
                 Tried++;
                 if (Tried % InputsPerInspection == 0 || Tried == count)
                 {
@@ -90,7 +90,7 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
         }
     }
 
-    private void One(FuzzSeed from, byte[] bytes)
+    private void TryInput(FuzzSeed from, byte[] bytes)
     {
         var failed = Failure(from, bytes);
         if (failed is not { } failure || _findings.ContainsKey(failure.Kind))
@@ -98,7 +98,7 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
             return;
         }
 
-        _findings.Add(failure.Kind, new Finding(target.Name, seed, _number, from.Name, failure.Kind, failure.What, Smallest(from, bytes, failure.Kind)));
+        _findings.Add(failure.Kind, new Finding(target.Name, seed, _number, from.Name, failure.Kind, failure.What, Minimize(from, bytes, failure.Kind)));
     }
 
     /// <summary>Runs an input, and describes its failure; null if it passes.</summary>
@@ -135,7 +135,7 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
     }
 
     /// <summary>Minimizes an input by removing ever smaller chunks, as long as it fails in the same way.</summary>
-    private byte[] Smallest(FuzzSeed from, byte[] bytes, string kind)
+    private byte[] Minimize(FuzzSeed from, byte[] bytes, string kind)
     {
         for (var part = Math.Max(1, bytes.Length / 2); part > 0; part /= 2)
         {
@@ -160,9 +160,9 @@ internal sealed class FuzzRun(FuzzTarget target, int seed)
     private static int Mix(string name, int seed, long number)
     {
         var mixed = 14695981039346656037UL;
-        foreach (var letter in Encoding.UTF8.GetBytes(name))
+        foreach (var nameByte in Encoding.UTF8.GetBytes(name))
         {
-            mixed = unchecked((mixed ^ letter) * 1099511628211UL);
+            mixed = unchecked((mixed ^ nameByte) * 1099511628211UL);
         }
 
         mixed = unchecked((mixed ^ (uint)seed) * 0x9E3779B97F4A7C15UL);

@@ -10,17 +10,17 @@ internal sealed class AkkaPortTarget : FuzzTarget
 {
     private const string Handshake = "handshake";
     private static readonly HashSet<string> Topics = ["orders"];
-    private NodeUnderFire? _node;
-    private Strangers? _strangers;
+    private FuzzedNode? _node;
+    private UnauthenticatedClients? _connections;
     private ActorSystem? _system;
-    private IActorRef? _door;
+    private IActorRef? _gateway;
 
     public override string Name => "akka-port";
 
     public override int Weight => 2;
 
     /// <summary>Handshakes are rare, because an association costs as much as many messages.</summary>
-    public override IReadOnlyList<FuzzSeed> Seeds { get; } = [.. Enumerable.Repeat(DoorMessageTarget.All, 7).SelectMany(seeds => seeds), new(Handshake, Associate())];
+    public override IReadOnlyList<FuzzSeed> Seeds { get; } = [.. Enumerable.Repeat(GatewayMessageTarget.All, 7).SelectMany(seeds => seeds), new(Handshake, Associate())];
 
     public override long AllocatedMax(FuzzSeed seed, int inputBytes) => 1 << 20;
 
@@ -30,27 +30,27 @@ internal sealed class AkkaPortTarget : FuzzTarget
 
     public override void Try(FuzzSeed seed, byte[] input)
     {
-        _door ??= Start();
+        _gateway ??= Start();
         if (seed.Name == Handshake)
         {
-            _strangers!.Send(input);
+            _connections!.Send(input);
         }
         else
         {
-            _door.Tell(new Unread(seed.Name, input), ActorRefs.NoSender);
+            _gateway.Tell(new RawMessage(seed.Name, input), ActorRefs.NoSender);
         }
     }
 
     public override void Inspect()
     {
-        _strangers!.HearAll();
-        _door.Ask<ActorIdentity>(new Identify(0), FuzzRun.Patience).GetAwaiter().GetResult();    // queued after all earlier messages
+        _connections!.ReadAll();
+        _gateway.Ask<ActorIdentity>(new Identify(0), FuzzRun.InputTimeout).GetAwaiter().GetResult();    // queued after all earlier messages
         _node!.Inspect(Topics);
     }
 
     public override void Dispose()
     {
-        _strangers?.Dispose();
+        _connections?.Dispose();
         _system?.Dispose();
         _node?.Dispose();
         base.Dispose();
@@ -70,33 +70,33 @@ internal sealed class AkkaPortTarget : FuzzTarget
 
     private IActorRef Start()
     {
-        _node = new NodeUnderFire { Watched = "/user/" };    // Akka itself logs an error for each unreadable frame
+        _node = new FuzzedNode { Watched = "/user/" };    // Akka itself logs an error for each unreadable frame
         _node.CreateTopic("orders", partitions: 4);
-        _strangers = new Strangers(Address.Parse(_node.AkkaAddress).Port!.Value);
+        _connections = new UnauthenticatedClients(Address.Parse(_node.AkkaAddress).Port!.Value);
         _system = ActorSystem.Create("stranger", $$"""
             akka {
               loglevel = OFF
               stdout-loglevel = OFF
               actor.provider = remote
-              actor.serializers.unread = "{{typeof(UnreadSerializer).AssemblyQualifiedName}}"
-              actor.serialization-bindings { "{{typeof(Unread).FullName}}, ActorBroker.Fuzz" = unread }
+              actor.serializers.unread = "{{typeof(RawSerializer).AssemblyQualifiedName}}"
+              actor.serialization-bindings { "{{typeof(RawMessage).FullName}}, ActorBroker.Fuzz" = unread }
               remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
             }
             """);
-        return _system.ActorSelection(_node.AkkaAddress + "/user/broker/door").ResolveOne(FuzzRun.Patience).GetAwaiter().GetResult();
+        return _system.ActorSelection(_node.AkkaAddress + "/user/broker/door").ResolveOne(FuzzRun.InputTimeout).GetAwaiter().GetResult();
     }
 
-    private sealed record Unread(string Manifest, byte[] Bytes);
+    private sealed record RawMessage(string Manifest, byte[] Bytes);
 
     /// <summary>Sends arbitrary bytes with the ID of the gateway's serializer.</summary>
-    private sealed class UnreadSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+    private sealed class RawSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
     {
         public override int Identifier => 4712;
 
-        public override string Manifest(object o) => ((Unread)o).Manifest;
+        public override string Manifest(object o) => ((RawMessage)o).Manifest;
 
-        public override byte[] ToBinary(object obj) => ((Unread)obj).Bytes;
+        public override byte[] ToBinary(object obj) => ((RawMessage)obj).Bytes;
 
-        public override object FromBinary(byte[] bytes, string manifest) => new Unread(manifest, bytes);
+        public override object FromBinary(byte[] bytes, string manifest) => new RawMessage(manifest, bytes);
     }
 }

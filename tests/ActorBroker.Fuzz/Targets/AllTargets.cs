@@ -5,7 +5,7 @@ namespace ActorBroker.Fuzz.Targets;
 /// <summary>The factories of all targets.</summary>
 internal static class AllTargets
 {
-    public static IReadOnlyDictionary<string, Func<FuzzTarget>> Makers { get; } = new Dictionary<string, Func<FuzzTarget>>(StringComparer.Ordinal)
+    public static IReadOnlyDictionary<string, Func<FuzzTarget>> Factories { get; } = new Dictionary<string, Func<FuzzTarget>>(StringComparer.Ordinal)
     {
         ["requests"] = () => new RequestTarget(),
         ["responses"] = () => new ResponseTarget(),
@@ -14,15 +14,15 @@ internal static class AllTargets
         ["log-files"] = () => new LogFilesTarget(),
         ["peer-messages"] = () => new PeerMessageTarget(),
         ["peer-links"] = () => new PeerLinkTarget(),
-        ["replica-mails"] = () => new ReplicaMailTarget(),
-        ["door-messages"] = () => new DoorMessageTarget(),
+        ["replica-mails"] = () => new ReplicaEnvelopeTarget(),
+        ["door-messages"] = () => new GatewayMessageTarget(),
         ["group-records"] = () => new GroupRecordTarget(),
         ["share-groups"] = () => new ShareTarget(),
         ["node"] = () => new NodeTarget(),
         ["node-batches"] = () => new NodeBatchTarget(),
         ["state-files"] = () => new StateFilesTarget(),
-        ["logins"] = () => new LoginTarget(),
-        ["closed-port"] = () => new ClosedPortTarget(),
+        ["logins"] = () => new SaslTarget(),
+        ["closed-port"] = () => new SecuredPortTarget(),
         ["akka-port"] = () => new AkkaPortTarget(),
         ["http-port"] = () => new HttpPortTarget(),
         ["metadata"] = () => new MetadataTarget(),
@@ -31,10 +31,10 @@ internal static class AllTargets
     /// <summary>Distributes a number of inputs over the targets by weight, with at least one each.</summary>
     public static IReadOnlyList<(string Name, long Count)> Shares(long inputs)
     {
-        var weights = Makers.Select(maker =>
+        var weights = Factories.Select(factory =>
         {
-            using var target = maker.Value();
-            return (maker.Key, target.Weight);
+            using var target = factory.Value();
+            return (factory.Key, target.Weight);
         }).ToArray();
         var all = weights.Sum(each => each.Weight);
         return [.. weights.Select(each => (each.Key, Math.Max(1, (inputs * each.Weight) / all)))];

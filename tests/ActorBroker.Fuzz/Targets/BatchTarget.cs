@@ -22,7 +22,7 @@ internal sealed class BatchTarget : FuzzTarget
     {
         if (random.Next(8) > 0)
         {
-            Batches.MakeWhole(input);
+            Batches.FixLengthAndCrc(input);
         }
 
         return input;

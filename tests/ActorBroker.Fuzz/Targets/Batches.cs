@@ -19,7 +19,7 @@ internal static class Batches
         .. TestData.Vectors("ActorBroker.Log.Tests/Vectors", "batch-"),
         .. Enum.GetValues<CompressionCodec>().Select(codec => new FuzzSeed($"own-{codec}", Make(codec, -1))),
         .. Enum.GetValues<CompressionCodec>().Select(codec => new FuzzSeed($"own-idempotent-{codec}", Make(codec, 17))),
-        .. Enum.GetValues<CompressionCodec>().Select(codec => new FuzzSeed($"no-stream-of-{codec}", Misnamed(codec))),
+        .. Enum.GetValues<CompressionCodec>().Select(codec => new FuzzSeed($"no-stream-of-{codec}", Mislabeled(codec))),
         new("no-largest-time", Make(CompressionCodec.None, -1, maxTimestamp: -1)),
         new("largest-time-of-another-age", Make(CompressionCodec.Lz4, -1, maxTimestamp: long.MaxValue)),
     ];
@@ -36,16 +36,16 @@ internal static class Batches
     }
 
     /// <summary>An uncompressed batch whose attributes claim a codec.</summary>
-    private static byte[] Misnamed(CompressionCodec codec)
+    private static byte[] Mislabeled(CompressionCodec codec)
     {
         var batch = Make(CompressionCodec.None, -1);
         batch[AttributesAt + 1] |= (byte)codec;
-        MakeWhole(batch);
+        FixLengthAndCrc(batch);
         return batch;
     }
 
     /// <summary>Recomputes the length and the checksum.</summary>
-    public static void MakeWhole(Span<byte> batch)
+    public static void FixLengthAndCrc(Span<byte> batch)
     {
         if (batch.Length < BatchView.HeaderBytes)
         {

@@ -61,7 +61,7 @@ internal sealed class GroupRecordTarget : FuzzTarget
             GroupRecords.OffsetValue(offset);
         }
 
-        store.Adopt(ClusterImage.Empty);
+        store.BackfillTopicIds(ClusterImage.Empty);
         _ = store.Expired(ClusterImage.Empty, Now).Count();
     }
 

@@ -15,7 +15,7 @@ internal sealed class HttpPortTarget : FuzzTarget
     private static readonly byte[] Last = "\r\n\r\nGET /health/live HTTP/1.0\r\n\r\n"u8.ToArray();
     private DirectoryInfo? _folder;
     private NodeProcess? _node;
-    private Strangers? _strangers;
+    private UnauthenticatedClients? _connections;
 
     public override string Name => "http-port";
 
@@ -41,11 +41,11 @@ internal sealed class HttpPortTarget : FuzzTarget
     public override IReadOnlyList<byte[]> Words { get; } =
         [.. new[] { "\r\n", ":", "%00", "%2f", "/..", "/metrics", "xn--", "=", "Authorization: Basic Og==\r\n", "Origin: null\r\n", "Content-Length: 9\r\n", "Connection: upgrade\r\n" }.Select(Encoding.ASCII.GetBytes)];
 
-    public override void Try(FuzzSeed seed, byte[] input) => (_strangers ??= Start()).Send([.. input, .. Last]);
+    public override void Try(FuzzSeed seed, byte[] input) => (_connections ??= Start()).Send([.. input, .. Last]);
 
     public override void Inspect()
     {
-        _strangers!.HearAll("HTTP/1.1 500", "actorbroker_", "clusterId");
+        _connections!.ReadAll("HTTP/1.1 500", "actorbroker_", "clusterId");
         if (_node!.ResidentBytes > ResidentBytesMax)
         {
             throw new FuzzFailure($"memory: the node has {_node.ResidentBytes} bytes, at most {ResidentBytesMax}");
@@ -54,20 +54,20 @@ internal sealed class HttpPortTarget : FuzzTarget
 
     public override void Dispose()
     {
-        _strangers?.Dispose();
+        _connections?.Dispose();
         _node?.Dispose();
         _folder?.Delete(recursive: true);
         base.Dispose();
     }
 
-    private Strangers Start()
+    private UnauthenticatedClients Start()
     {
         var port = FreePorts.Take();
-        string[] settings = [NodeUnderFire.Administrator, "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext", "broker.http.connections-max=1000"];
+        string[] settings = [FuzzedNode.Administrator, "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext", "broker.http.connections-max=1000"];
         _folder = Directory.CreateTempSubdirectory("actorbroker-fuzz-");
         _node = new NodeProcess(
             ["--kafka-port", "0", "--akka-port", "0", "--http-port", $"{port}", .. settings.SelectMany(setting => new[] { "--set", setting })], Path.Combine(_folder.FullName, "node.log"));
         _node.Ready.GetAwaiter().GetResult();
-        return new Strangers(port) { WaitsForAnswer = true };
+        return new UnauthenticatedClients(port) { WaitsForResponse = true };
     }
 }

@@ -19,22 +19,22 @@ internal sealed class LogFilesTarget : FuzzTarget
 
     private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
 
-    private readonly Dictionary<string, Life> _lives = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Scenario> _scenarios = new(StringComparer.Ordinal);
 
     public LogFilesTarget()
     {
-        foreach (var life in new[] { Written("closed", flush: true, close: true), Written("killed", flush: true, close: false), Written("unflushed", flush: false, close: false) })
+        foreach (var scenario in new[] { Written("closed", flush: true, close: true), Written("killed", flush: true, close: false), Written("unflushed", flush: false, close: false) })
         {
-            _lives.Add(life.Name, life);
+            _scenarios.Add(scenario.Name, scenario);
         }
 
-        var longest = _lives["unflushed"].Batches;
-        foreach (var life in _lives.Values)
+        var longest = _scenarios["unflushed"].Batches;
+        foreach (var scenario in _scenarios.Values)
         {
-            foreach (var (offset, batch) in longest) life.Batches.TryAdd(offset, batch);
+            foreach (var (offset, batch) in longest) scenario.Batches.TryAdd(offset, batch);
         }
 
-        Seeds = [.. _lives.Values.SelectMany(life => life.Disk.Contents().Select(file => new FuzzSeed($"{life.Name} {Path.GetFileName(file.Key)}", file.Value)))];
+        Seeds = [.. _scenarios.Values.SelectMany(scenario => scenario.Disk.Contents().Select(file => new FuzzSeed($"{scenario.Name} {Path.GetFileName(file.Key)}", file.Value)))];
     }
 
     public override string Name => "log-files";
@@ -54,7 +54,7 @@ internal sealed class LogFilesTarget : FuzzTarget
         if (seed.Name.EndsWith(".log", StringComparison.Ordinal))
         {
             var first = input.AsSpan(0, Math.Min(input.Length, 12 + (int)Math.Clamp(BinaryPrimitives.ReadInt32BigEndian(seed.Bytes.AsSpan(8)), 0, 4096)));
-            Batches.MakeWhole(first);
+            Batches.FixLengthAndCrc(first);
         }
         else
         {
@@ -67,8 +67,8 @@ internal sealed class LogFilesTarget : FuzzTarget
     public override void Try(FuzzSeed seed, byte[] input)
     {
         var words = seed.Name.Split(' ');
-        var (life, file) = (_lives[words[0]], words[1]);
-        var disk = life.Disk.Copy();
+        var (scenario, file) = (_scenarios[words[0]], words[1]);
+        var disk = scenario.Disk.Copy();
         disk.Replace(Path.Combine(Folder, file), input);
         var isSideFile = !file.EndsWith(".log", StringComparison.Ordinal);
         var isForged = IsForged(file, input) && !input.AsSpan().SequenceEqual(seed.Bytes);
@@ -100,8 +100,8 @@ internal sealed class LogFilesTarget : FuzzTarget
             }
             else
             {
-                CheckContent(life, file, log);
-                GoOn(life, disk, log);
+                CheckContent(scenario, file, log);
+                CheckUsable(scenario, disk, log);
             }
         }
     }
@@ -118,21 +118,21 @@ internal sealed class LogFilesTarget : FuzzTarget
         _ => false,
     };
 
-    private static void CheckContent(Life life, string file, PartitionLog log)
+    private static void CheckContent(Scenario scenario, string file, PartitionLog log)
     {
         var isLog = file.EndsWith(".log", StringComparison.Ordinal);
         // The mutator may have spliced in valid batches from a longer scenario of the same log.
-        if ((log.Offsets.End > life.End && !isLog) || (log.Offsets.End < life.End && life.Flushed && file != LogCheckpoints.RecoveryPointName))
+        if ((log.Offsets.End > scenario.End && !isLog) || (log.Offsets.End < scenario.End && scenario.Flushed && file != LogCheckpoints.RecoveryPointName))
         {
-            throw new FuzzFailure($"another end: {file}, {log.Offsets.Start}..{log.Offsets.End}, written were {life.Start}..{life.End}, {(life.Flushed ? "" : "not ")}flushed");
+            throw new FuzzFailure($"another end: {file}, {log.Offsets.Start}..{log.Offsets.End}, written were {scenario.Start}..{scenario.End}, {(scenario.Flushed ? "" : "not ")}flushed");
         }
 
-        if (log.Offsets.Start != life.Start && file != LogCheckpoints.LogStartName)
+        if (log.Offsets.Start != scenario.Start && file != LogCheckpoints.LogStartName)
         {
-            throw new FuzzFailure($"another start: {file}, {log.Offsets.Start}, was {life.Start}");
+            throw new FuzzFailure($"another start: {file}, {log.Offsets.Start}, was {scenario.Start}");
         }
 
-        if (life.Flushed && log.Offsets.End == life.End && log.LastEpoch != new LeaderEpoch(3))
+        if (scenario.Flushed && log.Offsets.End == scenario.End && log.LastEpoch != new LeaderEpoch(3))
         {
             throw new FuzzFailure($"another epoch: {file}, {log.LastEpoch}");
         }
@@ -151,12 +151,12 @@ internal sealed class LogFilesTarget : FuzzTarget
             }
 
             using var lease = read.Batches ?? throw new FuzzFailure($"nothing to read: {file}, at {next} of {log.Offsets.End}");
-            CompareBatches(life, file, lease.Bytes.Span, isLog, next);
+            CompareBatches(scenario, file, lease.Bytes.Span, isLog, next);
             next = read.Next > next ? read.Next : throw new FuzzFailure($"no progress: {file}, at {next}");
         }
     }
 
-    private static void CompareBatches(Life life, string file, ReadOnlySpan<byte> bytes, bool isLog, Offset from)
+    private static void CompareBatches(Scenario scenario, string file, ReadOnlySpan<byte> bytes, bool isLog, Offset from)
     {
         var expected = -1L;
         while (!bytes.IsEmpty)
@@ -174,7 +174,7 @@ internal sealed class LogFilesTarget : FuzzTarget
 
             // A consumer detects a wrong checksum itself. The checksum does not cover the leader epoch.
             var isWhole = BatchView.Read(bytes, 1 << 20, out _) == BatchError.None;
-            var written = life.Batches.GetValueOrDefault(batch.BaseOffset.Value) ?? [];
+            var written = scenario.Batches.GetValueOrDefault(batch.BaseOffset.Value) ?? [];
             if ((isWhole || !isLog) && !(written.AsSpan().Length == batch.SizeInBytes && written.AsSpan(16).SequenceEqual(batch.Bytes[16..])))
             {
                 throw new FuzzFailure($"another batch: {file}, at {batch.BaseOffset}, {Convert.ToHexString(batch.Bytes)}");
@@ -202,14 +202,14 @@ internal sealed class LogFilesTarget : FuzzTarget
             log.Append(Batch(99), Epoch(log));
             log.Flush();
         }
-        catch (Exception told) when (told is LogCorruptException or LogIOException)
+        catch (Exception error) when (error is LogCorruptException or LogIOException)
         {
             // The partition goes offline, with an error that names the file and the position.
         }
     }
 
     /// <summary>A log that has opened must support searching, appending, closing and reopening.</summary>
-    private static void GoOn(Life life, MemoryDisk disk, PartitionLog log)
+    private static void CheckUsable(Scenario scenario, MemoryDisk disk, PartitionLog log)
     {
         try
         {
@@ -237,7 +237,7 @@ internal sealed class LogFilesTarget : FuzzTarget
                 throw new FuzzFailure($"opened again: {again.Offsets.End}, was {end + 1}");
             }
         }
-        catch (LogCorruptException) when (life.Batches.Count > 0)
+        catch (LogCorruptException) when (scenario.Batches.Count > 0)
         {
             // Corruption in data that opening does not read is reported when it is accessed.
         }
@@ -251,7 +251,7 @@ internal sealed class LogFilesTarget : FuzzTarget
 
     private static LeaderEpoch Epoch(PartitionLog log) => log.LastEpoch > new LeaderEpoch(3) ? log.LastEpoch : new LeaderEpoch(3);
 
-    private static Life Written(string name, bool flush, bool close)
+    private static Scenario Written(string name, bool flush, bool close)
     {
         var disk = new MemoryDisk();
         var log = PartitionLog.Open(disk, Folder, Settings, new FakeTimeProvider(Now));
@@ -281,7 +281,7 @@ internal sealed class LogFilesTarget : FuzzTarget
         // In the middle of the first segment, which therefore stays.
         log.Offsets.Committed(log.Offsets.End);
         log.DeleteBefore(new Offset(12));
-        var life = new Life(name, disk, log.Offsets.Start, log.Offsets.End, flush, batches);
+        var scenario = new Scenario(name, disk, log.Offsets.Start, log.Offsets.End, flush, batches);
         if (close)
         {
             log.Close();
@@ -291,7 +291,7 @@ internal sealed class LogFilesTarget : FuzzTarget
             log.Dispose();
         }
 
-        return life;
+        return scenario;
     }
 
     /// <summary>A batch of one record. Every second batch is from an idempotent producer.</summary>
@@ -305,5 +305,5 @@ internal sealed class LogFilesTarget : FuzzTarget
 
     /// <param name="Flushed">Whether the whole log was flushed.</param>
     /// <param name="Batches">By base offset.</param>
-    private sealed record Life(string Name, MemoryDisk Disk, Offset Start, Offset End, bool Flushed, Dictionary<long, byte[]> Batches);
+    private sealed record Scenario(string Name, MemoryDisk Disk, Offset Start, Offset End, bool Flushed, Dictionary<long, byte[]> Batches);
 }

@@ -17,7 +17,7 @@ internal sealed class NodeBatchTarget : FuzzTarget
         ErrorCode.InvalidProducerEpoch, ErrorCode.UnsupportedCompressionType, ErrorCode.DuplicateSequenceNumber, ErrorCode.UnknownProducerId, ErrorCode.InvalidTxnState,
     ];
 
-    private NodeUnderFire? _node;
+    private FuzzedNode? _node;
 
     public override string Name => "node-batches";
 
@@ -28,13 +28,13 @@ internal sealed class NodeBatchTarget : FuzzTarget
     /// <summary>Covers a node's pools, and the state of up to 100,000 mutated producer IDs. After 8,000, 32,000 and 96,000 inputs, 32, 77 and 88 MB are retained.</summary>
     public override long GrowthMax => 160L * 1024 * 1024;
 
-    private NodeUnderFire Node
+    private FuzzedNode Node
     {
         get
         {
             if (_node is null)
             {
-                _node = new NodeUnderFire();
+                _node = new FuzzedNode();
                 _node.CreateTopic(Topic);
             }
 
@@ -46,7 +46,7 @@ internal sealed class NodeBatchTarget : FuzzTarget
     {
         if (random.Next(8) > 0)
         {
-            Batches.MakeWhole(input);
+            Batches.FixLengthAndCrc(input);
         }
 
         return input;
@@ -54,15 +54,15 @@ internal sealed class NodeBatchTarget : FuzzTarget
 
     public override void Try(FuzzSeed seed, byte[] input)
     {
-        var answer = Node.Ask<ProduceResponse>(KafkaRequests.Produce(Topic, 0, input), 9).Responses[0].PartitionResponses[0];
-        var error = (ErrorCode)answer.ErrorCode;
+        var response = Node.Ask<ProduceResponse>(KafkaRequests.Produce(Topic, 0, input), 9).Responses[0].PartitionResponses[0];
+        var error = (ErrorCode)response.ErrorCode;
         if (error == ErrorCode.None)
         {
-            Compare(input, answer.BaseOffset);
+            Compare(input, response.BaseOffset);
         }
         else if (!Refusals.Contains(error))
         {
-            throw new FuzzFailure($"refused with {error}: {answer.ErrorMessage}");
+            throw new FuzzFailure($"refused with {error}: {response.ErrorMessage}");
         }
     }
 

@@ -13,7 +13,7 @@ internal sealed class NodeTarget : FuzzTarget
 {
     private static readonly IReadOnlyList<FuzzSeed> Captured = TestData.Vectors("ActorBroker.Kafka.Tests/Vectors", "req-");
     private readonly HashSet<string> _topics;
-    private NodeUnderFire? _node;
+    private FuzzedNode? _node;
 
     public NodeTarget()
     {
@@ -54,13 +54,13 @@ internal sealed class NodeTarget : FuzzTarget
     /// <summary>The groups, committed offsets and producers that the requests create are legitimately retained for a while.</summary>
     public override long GrowthMax => 256L * 1024 * 1024;
 
-    private NodeUnderFire Node
+    private FuzzedNode Node
     {
         get
         {
             if (_node is null)
             {
-                _node = new NodeUnderFire();
+                _node = new FuzzedNode();
                 foreach (var topic in _topics) _node.CreateTopic(topic);
             }
 

@@ -26,8 +26,8 @@ internal sealed class PeerLinkTarget : FuzzTarget
 
     public override void Try(FuzzSeed seed, byte[] input)
     {
-        var gate = new PeerGate(1, _key);
-        gate.Hear(new PeerHelloRequest { From = 2, To = 1, Nonce = new byte[PeerKey.Bytes] }, out _);
+        var gate = new PeerAuthenticator(1, _key);
+        gate.OnHello(new PeerHelloRequest { From = 2, To = 1, Nonce = new byte[PeerKey.Bytes] }, out _);
         var reader = new WireReader(input);
         if (!RequestHeader.TryRead(ref reader, out var header) || RequestDecoder.Decode(header, ref reader) is not { } request || reader.Error != WireError.None)
         {
@@ -36,9 +36,9 @@ internal sealed class PeerLinkTarget : FuzzTarget
 
         if (request is PeerHelloRequest hello)
         {
-            new PeerGate(1, _key).Hear(hello, out _);
+            new PeerAuthenticator(1, _key).OnHello(hello, out _);
         }
-        else if (request is PeerProofRequest proof && (gate.LetIn(proof) || gate.Peer is not null))
+        else if (request is PeerProofRequest proof && (gate.TryAuthenticate(proof) || gate.Peer is not null))
         {
             throw new FuzzFailure($"{nameof(ApiKey.PeerProof)}: a peer was authenticated without the key");
         }

@@ -15,7 +15,7 @@ internal sealed class ShareTarget : FuzzTarget
     /// <summary>Stands for the topic's id, which is known only once the node runs.</summary>
     private static readonly Guid Placeholder = Guid.Parse("51515151-5151-5151-5151-515151515151");
 
-    private NodeUnderFire? _node;
+    private FuzzedNode? _node;
     private Guid _topic;
 
     public static IReadOnlyList<FuzzSeed> Frames { get; } =
@@ -71,11 +71,11 @@ internal sealed class ShareTarget : FuzzTarget
         base.Dispose();
     }
 
-    private NodeUnderFire Start()
+    private FuzzedNode Start()
     {
         if (_node is null)
         {
-            _node = new NodeUnderFire();
+            _node = new FuzzedNode();
             _node.CreateTopic(Topic);
             _node.With(client => (Task)client.ProduceAsync(Topic, 0, "a", "b", "c", "d", "e", "f"));
             _node.Ask<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "holders" }, 3);

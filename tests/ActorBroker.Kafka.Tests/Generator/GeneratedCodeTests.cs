@@ -4,7 +4,7 @@ namespace ActorBroker.Kafka.Tests.Generator;
 public sealed class GeneratedCodeTests
 {
     [Fact]
-    public void Numbers_of_the_definitions_are_those_of_the_keys()
+    public void Keys_in_the_definitions_match_ApiKey()
     {
         var definitions = Directory.EnumerateFiles(Path.Combine(SourceFolder.Root, "src", "ActorBroker.Kafka", "Messages", "Definitions"), "*.msg").SelectMany(MessageDefinition.ParseFile);
         Assert.All(definitions.Where(message => message.Key >= 0), message => Assert.Equal(message.Name.Replace("Request", "").Replace("Response", ""), ((ApiKey)message.Key).ToString()));

@@ -32,10 +32,10 @@ internal sealed class MessageGenerator(MessageDefinition message)
         Line("");
         Line("namespace ActorBroker.Kafka.Messages;");
         Line("");
-        var face = message.Kind switch { "request" => " : IRequest", "response" => " : IResponse", _ => "" };
+        var baseList = message.Kind switch { "request" => " : IRequest", "response" => " : IResponse", _ => "" };
         var last = message.Versions.Max;
         Line(FormattableString.Invariant($"/// <summary>{message.Name}, versions {message.Versions.Min} to {last}.</summary>"));
-        Line($"public sealed class {message.Name}{face}");
+        Line($"public sealed class {message.Name}{baseList}");
         Open();
         if (message.Key >= 0)
         {
@@ -118,7 +118,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
         Line($"var message = new {type}();");
         foreach (var field in fields)
         {
-            var plain = Minus(field);
+            var plain = UntaggedCondition(field);
             if (plain is null)
             {
                 continue;
@@ -257,7 +257,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
         Open();
         foreach (var field in fields)
         {
-            if (Minus(field) is { } plain)
+            if (UntaggedCondition(field) is { } plain)
             {
                 Guarded(plain, () => WriteField(field, FlexibleText(field), "writer", Storage(field)));
             }
@@ -471,7 +471,7 @@ internal sealed class MessageGenerator(MessageDefinition message)
             .Sum(field => field.IsArray ? (message.Flexible.Contains(version) ? 1 : 4) : field.IsNullable && _structs.ContainsKey(field.ElementType) ? 1 : MinBytes(field.ElementType));
 
     /// <summary>The condition for the versions in which the field is untagged; null if it is always tagged.</summary>
-    private string? Minus(FieldDefinition field)
+    private string? UntaggedCondition(FieldDefinition field)
     {
         if (field.Tag < 0)
         {

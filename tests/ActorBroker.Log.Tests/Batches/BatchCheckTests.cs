@@ -27,7 +27,7 @@ public sealed class BatchCheckTests
         Assert.Equal(BatchError.TooLarge, Check(Edited(batch => SetInt32(batch, BatchHeaderLayout.LengthAt, length))));
 
     [Fact]
-    public void A_batch_of_exactly_the_limit_is_taken()
+    public void A_batch_of_exactly_the_limit_is_accepted()
     {
         var batch = Plain().ToArray();
         Assert.Equal(BatchError.None, BatchCheck.Check(batch, batch.Length, out _));
@@ -35,7 +35,7 @@ public sealed class BatchCheckTests
     }
 
     [Fact]
-    public void A_second_batch_is_one_too_many()
+    public void A_second_batch_is_refused()
     {
         var batch = Plain().ToArray();
         Assert.Equal(BatchError.MoreThanOneBatch, Check([.. batch, .. batch]));
@@ -84,7 +84,7 @@ public sealed class BatchCheckTests
     [InlineData(-1, 0, 0, false, BatchError.None)]
     [InlineData(-1, -1, -1, false, BatchError.None)]
     [InlineData(-1, -1, -1, true, BatchError.BadSequence)]
-    public void A_producer_id_wants_a_sequence_and_a_transaction_wants_a_producer_id(
+    public void A_producer_id_requires_a_sequence_and_a_transaction_requires_a_producer_id(
         long producerId, short epoch, int sequence, bool isTransactional, BatchError expected)
     {
         var batch = Plain();
@@ -96,7 +96,7 @@ public sealed class BatchCheckTests
     [InlineData(5)]
     [InlineData(6)]
     [InlineData(7)]
-    public void A_codec_without_a_name_is_refused(byte codec) =>
+    public void An_unknown_codec_is_refused(byte codec) =>
         Assert.Equal(BatchError.UnknownCodec, Check(Resealed(batch => batch[BatchHeaderLayout.AttributesAt + 1] |= codec)));
 
     [Fact]
@@ -150,7 +150,7 @@ public sealed class BatchCheckTests
     [Theory]
     [InlineData(CompressionCodec.None)]
     [InlineData(CompressionCodec.Snappy)]
-    public void A_header_that_says_nothing_of_the_times_is_made_to(CompressionCodec codec)
+    public void A_header_without_timestamps_gets_them_from_its_records(CompressionCodec codec)
     {
         var writer = new BatchWriter { Codec = codec, MaxTimestamp = -1 };
         foreach (var time in new long[] { 2000, -1, 5000, 1000 }) writer.Add(time, "1"u8, "2"u8);
@@ -167,7 +167,7 @@ public sealed class BatchCheckTests
     [Theory]
     [InlineData(CompressionCodec.None)]
     [InlineData(CompressionCodec.Zstd)]
-    public void A_compacted_topic_wants_keys(CompressionCodec codec)
+    public void A_compacted_topic_requires_keys(CompressionCodec codec)
     {
         var writer = Plain();
         writer.Codec = codec;

@@ -46,7 +46,7 @@ public sealed class BatchReadWriteTests
     }
 
     [Fact]
-    public void A_batch_becomes_that_of_another_producer_and_its_records_stay_byte_for_byte()
+    public void Changing_the_producer_of_a_batch_keeps_its_records_byte_for_byte()
     {
         var writer = new BatchWriter { ProducerId = 9, ProducerEpoch = 4, BaseSequence = 70, IsTransactional = true, Codec = CompressionCodec.Lz4 };
         for (var i = 0; i < 3; i++) writer.Add(i, "key"u8, "value"u8);

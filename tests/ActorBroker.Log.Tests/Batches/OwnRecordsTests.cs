@@ -5,7 +5,7 @@ namespace ActorBroker.Log.Tests.Batches;
 public sealed class OwnRecordsTests
 {
     [Fact]
-    public void Consumers_get_an_empty_batch_in_place_of_the_replicas_own_records_and_all_else_as_it_is()
+    public void Consumers_get_an_empty_batch_in_place_of_Raft_records_and_other_batches_unchanged()
     {
         var user = new BatchWriter();
         user.Add(5, "k"u8, "v"u8);

@@ -51,7 +51,7 @@ public sealed class RecompressionTests
     [InlineData(CompressionCodec.Snappy)]
     [InlineData(CompressionCodec.Lz4)]
     [InlineData(CompressionCodec.Zstd)]
-    public void A_batch_that_would_be_too_large_is_none(CompressionCodec to)
+    public void Recompression_returns_nothing_when_the_result_is_too_large(CompressionCodec to)
     {
         var batch = Read(Batch(CompressionCodec.Zstd, 700_001));
         using var whole = Recompression.Run(batch, to, PayloadCodec.UsualLevel(to), int.MaxValue);

@@ -5,7 +5,7 @@ namespace ActorBroker.Log.Tests.Batches;
 public sealed class SharedBytesTests
 {
     [Fact]
-    public void The_last_holder_gives_the_buffer_back()
+    public void The_last_holder_returns_the_buffer_to_the_pool()
     {
         var shared = new Counted();
         var (first, second) = (shared.Lease(0, 3), shared.Lease(3, 5));

@@ -6,7 +6,7 @@ namespace ActorBroker.Log.Tests.Cleaning;
 public sealed class LogCleaningTests
 {
     [Fact]
-    public void A_compacted_log_tells_the_last_value_of_each_key_and_covers_all_offsets() => Properties.Holds(Gen.Choose(0, int.MaxValue), seed =>
+    public void A_compacted_log_has_the_last_value_of_each_key_and_covers_all_offsets() => Properties.Holds(Gen.Choose(0, int.MaxValue), seed =>
     {
         var keyed = new KeyedLog(seed);
         var random = new Random(seed);
@@ -99,7 +99,7 @@ public sealed class LogCleaningTests
     }
 
     [Fact]
-    public void Deleting_records_and_beginning_anew_are_not_undone_by_a_compaction_under_way()
+    public void Deleting_records_and_resetting_the_log_are_not_undone_by_a_running_compaction()
     {
         foreach (var seed in Enumerable.Range(0, 100))
         {
@@ -118,7 +118,7 @@ public sealed class LogCleaningTests
     }
 
     [Fact]
-    public void Its_size_follows_what_is_alive()
+    public void Log_size_follows_the_live_records()
     {
         var keyed = new KeyedLog(3);
         var largest = 0L;

@@ -14,7 +14,7 @@ public sealed class RetentionTests
     [InlineData(700, 2, 10)]
     [InlineData(200, 3, 15)]
     [InlineData(0, 4, 17)]
-    public void By_size_the_oldest_segments_go_while_enough_is_left(long bytes, int deleted, long start)
+    public void Retention_by_size_deletes_the_oldest_segments_while_enough_is_left(long bytes, int deleted, long start)
     {
         var log = _fixture.Written(17);
         log.Offsets.Committed(At(17));
@@ -27,7 +27,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void By_age_a_segment_goes_when_its_youngest_record_is_too_old()
+    public void Retention_by_age_deletes_a_segment_when_its_newest_record_expires()
     {
         var log = _fixture.Open();
         var now = _fixture.Clock.NowMs;
@@ -78,7 +78,7 @@ public sealed class RetentionTests
     }
 
     [Fact]
-    public void Only_what_is_wholly_below_the_high_watermark_goes()
+    public void Only_segments_wholly_below_the_high_watermark_are_deleted()
     {
         var log = _fixture.Written(17);
         log.Offsets.Committed(At(14));

@@ -112,7 +112,7 @@ public sealed class FrameTests
     }
 
     [Fact]
-    public void An_LZ4_frame_of_the_format_before_is_refused() =>
+    public void A_legacy_LZ4_frame_is_refused() =>
         AssertRefused(CompressionCodec.Lz4, [0x02, 0x21, 0x4c, 0x18, 4, 0, 0, 0, 0x30, 1, 2, 3]);
 
     [Theory]
@@ -168,7 +168,7 @@ public sealed class FrameTests
         Assert.Null(plain);
     }
 
-    private sealed class Counter : IPlainTarget
+    private sealed class Counter : IDecompressionSink
     {
         public int Bytes { get; private set; }
 

@@ -108,7 +108,7 @@ public sealed class PayloadCodecTests
     [InlineData(5)]
     [InlineData(6)]
     [InlineData(7)]
-    public void A_codec_that_nobody_defined_is_refused(byte codec) =>
+    public void An_unknown_codec_is_refused(byte codec) =>
         Assert.Equal(BatchError.UnknownCodec, PayloadCodec.Decompress((CompressionCodec)codec, [1, 2, 3], 100, out _));
 
     [Fact]

@@ -12,7 +12,7 @@ public sealed class MemoryDisk : ILogFiles
     private readonly List<Action<Names>> _unflushedNames = [];
     private Names _names = new();
     private Names _durableNames = new();
-    private int _life;
+    private int _generation;
     private int _changesLeft = int.MaxValue;
     private int _boot;
 
@@ -87,7 +87,7 @@ public sealed class MemoryDisk : ILogFiles
     {
         lock (_gate)
         {
-            _life++;
+            _generation++;
             _boot += kind == CrashKind.LoseNothing ? 0 : 1;
             OpenFiles = 0;
             _faults.Clear();
@@ -142,7 +142,7 @@ public sealed class MemoryDisk : ILogFiles
             }
 
             OpenFiles++;
-            return new OpenFile(this, path, content, _life);
+            return new OpenFile(this, path, content, _generation);
         }
     }
 
@@ -365,7 +365,7 @@ public sealed class MemoryDisk : ILogFiles
         }
     }
 
-    private sealed class OpenFile(MemoryDisk disk, string path, DiskContent content, int life) : ILogFile
+    private sealed class OpenFile(MemoryDisk disk, string path, DiskContent content, int generation) : ILogFile
     {
         private bool _isClosed;
 
@@ -466,7 +466,7 @@ public sealed class MemoryDisk : ILogFiles
         {
             lock (disk._gate)
             {
-                if (!_isClosed && life == disk._life) disk.OpenFiles--;
+                if (!_isClosed && generation == disk._generation) disk.OpenFiles--;
                 _isClosed = true;
             }
         }
@@ -474,7 +474,7 @@ public sealed class MemoryDisk : ILogFiles
         private void EnsureOpen()
         {
             if (_isClosed) throw Refused("use", Path, "the file is closed");
-            if (life != disk._life) throw Refused("use", Path, "the machine crashed since");
+            if (generation != disk._generation) throw Refused("use", Path, "the machine crashed since");
         }
     }
 }

@@ -61,7 +61,7 @@ public sealed class EpochHistoryTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_log_that_began_anew_remembers_the_epoch_of_the_record_before_its_start(bool isClosed)
+    public void A_reset_log_remembers_the_epoch_of_the_record_before_its_start(bool isClosed)
     {
         var log = WithEpochs(1, 2);
         log.StartOver(At(100), Epoch(7));
@@ -115,7 +115,7 @@ public sealed class EpochHistoryTests
     [InlineData("0\n1\n9999999999 5\n")]
     [InlineData("0\n1\n1 5 6\n")]
     [InlineData("0\n1\n1 5")]
-    public void A_file_that_we_did_not_write_is_not_believed(string text)
+    public void A_foreign_epoch_file_is_not_trusted(string text)
     {
         var disk = new MemoryDisk();
         var history = new EpochHistory(disk, "/p");

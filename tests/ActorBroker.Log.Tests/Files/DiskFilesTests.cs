@@ -36,7 +36,7 @@ public sealed class DiskFilesTests : IDisposable
     }
 
     [Fact]
-    public void Files_above_the_limit_are_closed_and_opened_again_whoever_uses_them()
+    public void Files_above_the_open_file_limit_are_closed_and_reopened_on_demand()
     {
         const int Max = 5;
         var disk = new DiskFiles(openMax: Max);
@@ -159,7 +159,7 @@ public sealed class DiskFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_log_lives_on_the_real_disk()
+    public void A_log_works_on_the_real_disk()
     {
         var settings = LogFixture.Small with { SegmentBytes = 1000 };
         var folder = In("data/topic-0");
@@ -216,7 +216,7 @@ public sealed class DiskFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_full_disk_is_named()
+    public void A_full_disk_is_reported_as_such()
     {
         if (!RuntimeInformation.IsOSPlatform(OSPlatform.Linux)) return;
         using var file = _disk.Open("/dev/full");

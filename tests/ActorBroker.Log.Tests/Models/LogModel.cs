@@ -41,7 +41,7 @@ public sealed class LogModel
         {
             case < 8: Do("append", Append); break;
             case 8: Do("flush", Log.Flush); break;
-            case 9: Do("commit", () => Log.Offsets.Committed(Border(Log.Offsets.HighWatermark))); break;
+            case 9: Do("commit", () => Log.Offsets.Committed(Boundary(Log.Offsets.HighWatermark))); break;
             case 10: Do("truncate", Truncate); break;
             case 11: Do("delete before", DeleteBefore); break;
             case 12: Do("retention", Retain); break;
@@ -116,14 +116,14 @@ public sealed class LogModel
 
     private void Truncate()
     {
-        var end = Border(Log.Offsets.HighWatermark);
+        var end = Boundary(Log.Offsets.HighWatermark);
         Log.TruncateTo(end);
         Forget(end);
     }
 
     private void DeleteBefore()
     {
-        var to = _random.Next(2) == 0 ? Border(_start) : new Offset(_start.Value + _random.Next((int)(End - _start) + 1));
+        var to = _random.Next(2) == 0 ? Boundary(_start) : new Offset(_start.Value + _random.Next((int)(End - _start) + 1));
         if (to > Log.Offsets.HighWatermark) Log.Offsets.Committed(End);
         Log.DeleteBefore(to);
         _start = Offset.Max(_start, to);
@@ -248,7 +248,7 @@ public sealed class LogModel
     private ModelBatch? LastOf(long producerId) => _batches.FindLast(batch => batch.ProducerId == producerId && batch.Base >= _start);
 
     /// <summary>A random batch boundary at or after an offset.</summary>
-    private Offset Border(Offset from)
+    private Offset Boundary(Offset from)
     {
         var borders = _batches.Where(batch => batch.Base >= from).Select(batch => batch.Base).Append(End).ToArray();
         return borders[_random.Next(borders.Length)];

@@ -6,7 +6,7 @@ namespace ActorBroker.Log.Tests.Models;
 public sealed class LogModelTests
 {
     [Fact]
-    public void Whatever_is_done_to_it_a_log_behaves_like_a_list_and_keeps_what_was_flushed() =>
+    public void A_log_matches_its_model_under_random_operations_and_keeps_flushed_records() =>
         Properties.Holds(Gen.Choose(0, int.MaxValue), seed => Run(seed, steps: 60), runs: 500);
 
     private static bool Run(int seed, int steps)

@@ -120,7 +120,7 @@ public sealed class ProducerMemoryTests
     }
 
     [Fact]
-    public void A_full_table_forgets_who_wrote_longest_ago()
+    public void A_full_table_evicts_the_least_recently_active_producer()
     {
         _fixture.Settings = Small with { ProducersMax = 50 };
         var log = _fixture.Open();
@@ -136,7 +136,7 @@ public sealed class ProducerMemoryTests
     }
 
     [Fact]
-    public void A_snapshot_is_what_the_readme_draws()
+    public void A_snapshot_has_the_documented_layout()
     {
         var log = _fixture.Open();
         log.Append(Produced(0x0102030405060708, 9, 10, recordCount: 2), Epoch(1));
@@ -159,7 +159,7 @@ public sealed class ProducerMemoryTests
         {
             var batch = Produced(i, 0, 0);
             Assert.Equal(BatchError.None, BatchView.Read(batch, int.MaxValue, out var view));
-            table.Note(view, new UpkeepTime(1000, 1000, 0), Small);
+            table.Apply(view, new UpkeepTime(1000, 1000, 0), Small);
         }
 
         var bytes = ProducerSnapshot.Encode(table, At(9));

@@ -19,7 +19,7 @@ public sealed class ProducerSequenceTests
     }
 
     [Fact]
-    public void A_batch_sent_again_is_answered_with_its_first_offsets_and_not_written()
+    public void A_duplicate_batch_gets_its_original_offsets_and_is_not_written()
     {
         var log = _fixture.Open();
         log.Append(Batch("other"), Epoch(1));
@@ -112,7 +112,7 @@ public sealed class ProducerSequenceTests
     }
 
     [Fact]
-    public void Producers_do_not_know_each_other_and_plain_batches_know_none()
+    public void Producers_are_independent_and_non_idempotent_batches_are_not_tracked()
     {
         var log = _fixture.Open();
         Append(log, 0, 0);

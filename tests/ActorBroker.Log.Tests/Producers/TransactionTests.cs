@@ -11,7 +11,7 @@ public sealed class TransactionTests
     private readonly Dictionary<long, int> _sequences = [];
 
     [Fact]
-    public void Nothing_behind_an_open_transaction_is_stable()
+    public void An_open_transaction_holds_back_the_last_stable_offset()
     {
         var log = _fixture.Open();
         log.Append(Batch("plain"), Epoch(1));
@@ -35,7 +35,7 @@ public sealed class TransactionTests
     }
 
     [Fact]
-    public void A_marker_that_comes_again_ends_no_later_transaction()
+    public void A_duplicate_marker_does_not_end_a_later_transaction()
     {
         var log = _fixture.Open();
         Write(log, 7);
@@ -54,7 +54,7 @@ public sealed class TransactionTests
     [InlineData(CrashKind.LoseUnflushed)]
     [InlineData(CrashKind.TearWrites)]
     [InlineData(CrashKind.LoseSectors)]
-    public void What_was_aborted_is_known_after_any_crash(CrashKind kind)
+    public void Aborted_transactions_are_known_after_any_crash(CrashKind kind)
     {
         for (var seed = 0; seed < 40; seed++)
         {

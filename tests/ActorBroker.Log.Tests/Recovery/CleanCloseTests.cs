@@ -98,7 +98,7 @@ public sealed class CleanCloseTests
     }
 
     [Fact]
-    public void The_clean_marker_is_what_the_readme_draws()
+    public void The_clean_marker_has_the_documented_layout()
     {
         _fixture.Written(25).Close();
 

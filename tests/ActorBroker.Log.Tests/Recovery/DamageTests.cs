@@ -191,7 +191,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void A_header_damaged_while_the_log_is_open_is_told_to_the_reader()
+    public void A_header_damaged_while_the_log_is_open_is_reported_to_the_reader()
     {
         var log = _fixture.Written(4);
         _fixture.Damage(LogPath(0), 216);
@@ -204,7 +204,7 @@ public sealed class DamageTests
     }
 
     [Fact]
-    public void A_file_cut_while_the_log_is_open_is_told_to_the_reader()
+    public void A_file_truncated_while_the_log_is_open_is_reported_to_the_reader()
     {
         var log = _fixture.Written(4);
         _fixture.Cut(LogPath(0), 350);

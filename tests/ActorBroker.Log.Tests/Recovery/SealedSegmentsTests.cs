@@ -8,7 +8,7 @@ public sealed class SealedSegmentsTests
     private readonly LogFixture _fixture = new() { Settings = LogFixture.Small with { SegmentBytes = 100 } };
 
     [Fact]
-    public void A_log_that_was_closed_cleanly_does_not_look_into_each_of_very_many_segments()
+    public void A_cleanly_closed_log_does_not_read_every_segment_when_it_opens()
     {
         var log = Close(Count);
         var opened = OpenedBy(() => log = _fixture.Open());
@@ -21,7 +21,7 @@ public sealed class SealedSegmentsTests
     }
 
     [Fact]
-    public void What_has_changed_since_is_looked_at()
+    public void Segments_changed_since_the_close_are_checked()
     {
         Close(Count);
         _fixture.Disk.DeleteFile(LogFixture.IndexPath(7));
@@ -36,7 +36,7 @@ public sealed class SealedSegmentsTests
     }
 
     [Fact]
-    public void A_note_that_is_damaged_or_of_another_close_is_not_believed()
+    public void A_damaged_or_stale_segment_summary_is_not_trusted()
     {
         Close(Count);
         _fixture.Damage(LogFixture.PathOf("segments.checkpoint"), 40);

@@ -10,7 +10,7 @@ public sealed class SideFileTests
     public static TheoryData<string> Damages => ["missing", "empty", "short", "odd", "zeros", "rubbish"];
 
     [Theory, MemberData(nameof(Damages))]
-    public void The_offset_index_of_a_flushed_segment_is_made_again(string damage)
+    public void The_offset_index_of_a_flushed_segment_is_rebuilt(string damage)
     {
         _fixture.Written(25).Close();
         var whole = _fixture.Disk.Contents()[IndexPath(0)];
@@ -26,7 +26,7 @@ public sealed class SideFileTests
     }
 
     [Theory, MemberData(nameof(Damages))]
-    public void The_time_index_of_a_flushed_segment_is_made_again(string damage)
+    public void The_time_index_of_a_flushed_segment_is_rebuilt(string damage)
     {
         var log = _fixture.Open();
         for (var i = 0; i < 25; i++) log.Append(Hundred(i, 1000 + i), Epoch(1));
@@ -101,7 +101,7 @@ public sealed class SideFileTests
     }
 
     [Theory, MemberData(nameof(Damages))]
-    public void The_epoch_file_is_made_again(string damage)
+    public void The_epoch_file_is_rebuilt(string damage)
     {
         var log = _fixture.Written(12);
         log.Append(Hundred(12), Epoch(3));
@@ -128,7 +128,7 @@ public sealed class SideFileTests
     [InlineData("0\n1\n3 12\n")]
     [InlineData("0\n3\n1 0\n3 12\n9 99\n")]
     [InlineData("0\n0\n")]
-    public void An_epoch_file_that_the_batches_do_not_agree_with_is_made_again(string text)
+    public void An_epoch_file_that_contradicts_the_batches_is_rebuilt(string text)
     {
         foreach (var close in new[] { true, false })
         {
@@ -158,7 +158,7 @@ public sealed class SideFileTests
     }
 
     [Theory, MemberData(nameof(Damages))]
-    public void The_producer_snapshot_is_made_again(string damage)
+    public void The_producer_snapshot_is_rebuilt(string damage)
     {
         var log = _fixture.Open();
         log.Append(Produced(7, 0, 0, recordCount: 3), Epoch(1));
@@ -211,7 +211,7 @@ public sealed class SideFileTests
     }
 
     [Fact]
-    public void Leftovers_of_ours_are_cleared_and_strangers_are_left_alone()
+    public void Leftover_files_are_deleted_and_foreign_files_are_left_alone()
     {
         _fixture.Written(5).Dispose();
         string[] ours =
@@ -219,18 +219,18 @@ public sealed class SideFileTests
             LogName(3) + ".deleted", LogName(0) + ".tmp", EpochHistory.FileName + ".tmp", LogCheckpoints.CleanCloseName + ".tmp",
             Path.GetFileName(IndexPath(70)), Path.GetFileName(TimeIndexPath(70)),
         ];
-        string[] strangers =
+        string[] foreignFiles =
         [
             "hard-state.journal", "hard-state.journal.tmp", "partition.metadata", "5.log", "0000000000000000000x.log", LogName(5) + ".cut",
             "99999999999999999999.log", "notes.deleted",
         ];
-        foreach (var name in ours.Concat(strangers)) _fixture.Disk.Replace(PathOf(name), [1, 2, 3]);
+        foreach (var name in ours.Concat(foreignFiles)) _fixture.Disk.Replace(PathOf(name), [1, 2, 3]);
 
         var log = _fixture.Open();
 
         var names = _fixture.Disk.ListFiles(Folder);
         Assert.Empty(names.Intersect(ours));
-        Assert.Equal(strangers.Order(StringComparer.Ordinal), names.Intersect(strangers));
+        Assert.Equal(foreignFiles.Order(StringComparer.Ordinal), names.Intersect(foreignFiles));
         Assert.Equal(At(5), log.Offsets.End);
     }
 

@@ -166,7 +166,7 @@ public sealed class TornTailTests
     }
 
     [Fact]
-    public void An_empty_last_segment_is_where_the_log_goes_on()
+    public void Appends_continue_in_an_empty_last_segment()
     {
         _fixture.Settings = Small with { SegmentBytes = 500 };
         _fixture.Written(6);

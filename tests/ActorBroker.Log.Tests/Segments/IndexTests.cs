@@ -102,7 +102,7 @@ public sealed class IndexTests
     }
 
     [Fact]
-    public void An_index_that_became_shorter_while_open_is_told()
+    public void An_index_that_became_shorter_while_open_is_reported()
     {
         using var index = new OffsetIndex(_disk, "/i", At(0), isNew: true);
         index.Add(At(4), 40);
@@ -127,7 +127,7 @@ public sealed class IndexTests
         Assert.False(SegmentFileName.TryParse(name, SegmentFileName.Log, out _));
 
     [Fact]
-    public void A_file_is_closed_by_whoever_gives_it_back_last()
+    public void A_file_is_closed_when_its_last_user_releases_it()
     {
         var file = new SharedFile(_disk.Open("/f"));
         var other = file.Share();

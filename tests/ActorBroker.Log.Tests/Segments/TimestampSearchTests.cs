@@ -36,7 +36,7 @@ public sealed class TimestampSearchTests
     }
 
     [Fact]
-    public void Every_search_agrees_with_looking_at_every_record()
+    public void Every_search_agrees_with_a_full_scan()
     {
         var random = new Random(5);
         var log = _fixture.Open();
@@ -74,7 +74,7 @@ public sealed class TimestampSearchTests
     }
 
     [Fact]
-    public void A_damaged_batch_met_by_a_search_is_told()
+    public void A_search_reports_a_damaged_batch()
     {
         var log = _fixture.Open();
         for (var i = 0; i < 4; i++) log.Append(Hundred(i, 1000 + i), Epoch(1));
@@ -85,7 +85,7 @@ public sealed class TimestampSearchTests
     }
 
     [Fact]
-    public void Records_that_nobody_can_unpack_are_found_by_the_header_of_their_batch()
+    public void Records_that_cannot_be_decompressed_are_found_by_their_batch_header()
     {
         var log = _fixture.Open();
         log.Append(Hundred(0, 1000), Epoch(1));

@@ -17,7 +17,7 @@ public sealed class WaitingRecordsTests : IDisposable
     [Theory]
     [InlineData(CrashKind.LoseNothing)]
     [InlineData(CrashKind.LoseSectors)]
-    public void Many_more_than_memory_holds_come_once_and_in_order_whenever_the_node_dies(CrashKind kind)
+    public void More_delayed_records_than_fit_in_memory_are_delivered_once_and_in_order_across_crashes(CrashKind kind)
     {
         var random = new Random(1);
         var expected = new SortedDictionary<(long DueMs, int Number), string>();
@@ -55,7 +55,7 @@ public sealed class WaitingRecordsTests : IDisposable
     }
 
     [Fact]
-    public void A_note_without_the_records_behind_it_releases_nothing()
+    public void A_release_note_without_its_records_releases_nothing()
     {
         Write(Held(isFollowed: false, Due("a")));
         Write(_log.Waiting!.Take(Destination.Partition, _fixture.Clock.NowMs, 1000, null, isStamped: false).Note);
@@ -78,7 +78,7 @@ public sealed class WaitingRecordsTests : IDisposable
     }
 
     [Fact]
-    public void A_note_does_not_mean_what_began_to_wait_while_it_was_on_its_way()
+    public void A_release_note_does_not_cover_records_delayed_while_it_was_in_flight()
     {
         Write(Held(isFollowed: false, Due("a")));
         var release = _log.Waiting!.Take(Destination.Partition, _fixture.Clock.NowMs, 1000, null, isStamped: false);
@@ -104,7 +104,7 @@ public sealed class WaitingRecordsTests : IDisposable
     }
 
     [Fact]
-    public void Compaction_moves_what_waits_and_takes_it_away_only_when_it_is_released()
+    public void Compaction_moves_delayed_records_and_removes_them_only_after_their_release()
     {
         _log.Settings = _fixture.Settings = LogFixture.Small;
         Supersede();

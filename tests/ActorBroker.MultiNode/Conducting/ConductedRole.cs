@@ -16,8 +16,8 @@ internal sealed class ConductedRole(string name, JsonLines lines) : IDisposable
     public async Task<JsonElement> RunAsync(string command, object? args, TimeSpan timeout)
     {
         var id = Interlocked.Increment(ref _lastId);
-        var answer = new TaskCompletionSource<Line>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _running[id] = answer;
+        var response = new TaskCompletionSource<Line>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _running[id] = response;
         try
         {
             await lines.WriteAsync(new Line(Kinds.Run, id, command, JsonLines.ToElement(args))).ConfigureAwait(false);
@@ -26,7 +26,7 @@ internal sealed class ConductedRole(string name, JsonLines lines) : IDisposable
                 throw new IOException("the connection is closed");
             }
 
-            var line = await answer.Task.WaitAsync(timeout).ConfigureAwait(false);
+            var line = await response.Task.WaitAsync(timeout).ConfigureAwait(false);
             return line.Error is { } error ? throw new MultiNodeException($"{name}: {command} failed: {error}") : line.Body ?? default;
         }
         catch (TimeoutException late)
@@ -56,8 +56,8 @@ internal sealed class ConductedRole(string name, JsonLines lines) : IDisposable
             case Kinds.Entered:
                 _barriers[line.Name!] = true;
                 break;
-            case Kinds.Result when _running.TryGetValue(line.Id, out var answer):
-                answer.TrySetResult(line);
+            case Kinds.Result when _running.TryGetValue(line.Id, out var response):
+                response.TrySetResult(line);
                 break;
         }
     }
@@ -66,9 +66,9 @@ internal sealed class ConductedRole(string name, JsonLines lines) : IDisposable
     {
         _isGone = true;
         lines.Dispose();
-        foreach (var answer in _running.Values)
+        foreach (var response in _running.Values)
         {
-            answer.TrySetException(new IOException("the connection is closed"));
+            response.TrySetException(new IOException("the connection is closed"));
         }
     }
 }

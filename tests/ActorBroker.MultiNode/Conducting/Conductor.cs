@@ -9,7 +9,7 @@ namespace ActorBroker.MultiNode.Conducting;
 /// <remarks>Thread-safe. A timeout, or a command for a role that is not connected, throws a <see cref="MultiNodeException"/>.</remarks>
 public sealed class Conductor : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly ConcurrentDictionary<string, ConductedRole> _roles = new(StringComparer.Ordinal);
@@ -32,14 +32,14 @@ public sealed class Conductor : IDisposable
 
     /// <summary>Waits until the role's process has connected.</summary>
     public Task ConnectedAsync(string role, TimeSpan? timeout = null) =>
-        AwaitAsync(() => IsConnected(role), timeout ?? Patience, () => $"role {role} has not connected; there are: {Names(_roles.Keys)}");
+        AwaitAsync(() => IsConnected(role), timeout ?? TimeLimit, () => $"role {role} has not connected; there are: {Names(_roles.Keys)}");
 
     /// <summary>Waits until the connection of the role's last process has ended.</summary>
-    public Task DisconnectedAsync(string role) => AwaitAsync(() => !IsConnected(role), Patience, () => $"role {role} is still connected");
+    public Task DisconnectedAsync(string role) => AwaitAsync(() => !IsConnected(role), TimeLimit, () => $"role {role} is still connected");
 
     /// <summary>Waits until the role is at the barrier, which stays closed.</summary>
     public Task ArrivedAsync(string role, string barrier) =>
-        AwaitAsync(() => _roles.TryGetValue(role, out var one) && one.IsAt(barrier), Patience, () => $"{role} is not at barrier {barrier}");
+        AwaitAsync(() => _roles.TryGetValue(role, out var one) && one.IsAt(barrier), TimeLimit, () => $"{role} is not at barrier {barrier}");
 
     /// <summary>Has a role run a command, and waits for the result.</summary>
     /// <param name="args">Serialized as JSON.</param>
@@ -50,14 +50,14 @@ public sealed class Conductor : IDisposable
             throw new MultiNodeException($"{role}: {command} cannot run, the role is not connected; there are: {Names(_roles.Keys)}");
         }
 
-        return await conducted.RunAsync(command, args, timeout ?? Patience).ConfigureAwait(false);
+        return await conducted.RunAsync(command, args, timeout ?? TimeLimit).ConfigureAwait(false);
     }
 
     /// <summary>Waits until all these roles are at the barrier, then opens it for them.</summary>
     public async Task BarrierAsync(string name, IReadOnlyCollection<string> roles, TimeSpan? timeout = null)
     {
         string[] Missing() => [.. roles.Where(role => !_roles.TryGetValue(role, out var one) || !one.IsAt(name))];
-        await AwaitAsync(() => Missing().Length == 0, timeout ?? Patience, () => $"barrier {name}: {Names(Missing())} did not come").ConfigureAwait(false);
+        await AwaitAsync(() => Missing().Length == 0, timeout ?? TimeLimit, () => $"barrier {name}: {Names(Missing())} did not come").ConfigureAwait(false);
         foreach (var role in roles)
         {
             await _roles[role].ReleaseAsync(name).ConfigureAwait(false);
@@ -112,7 +112,7 @@ public sealed class Conductor : IDisposable
 
     private async Task AwaitAsync(Func<bool> holds, TimeSpan timeout, Func<string> complaint)
     {
-        using var patience = new CancellationTokenSource(timeout);
+        using var timeLimit = new CancellationTokenSource(timeout);
         while (true)
         {
             Task changed;
@@ -128,7 +128,7 @@ public sealed class Conductor : IDisposable
 
             try
             {
-                await changed.WaitAsync(patience.Token).ConfigureAwait(false);
+                await changed.WaitAsync(timeLimit.Token).ConfigureAwait(false);
             }
             catch (OperationCanceledException)
             {

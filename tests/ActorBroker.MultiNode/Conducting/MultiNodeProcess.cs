@@ -13,12 +13,12 @@ public sealed class MultiNodeProcess(
     string role, string assembly, IReadOnlyList<string> arguments, string logFile, IReadOnlyDictionary<string, string>? environment = null) : IAsyncDisposable
 {
     private const int TailLinesMax = 200;
-    private static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(60);
 
     private readonly Lock _lock = new();
     private readonly Queue<string> _tail = new();
     private Process? _process;
-    private Process? _warden;
+    private Process? _watchdog;
     private Task _reading = Task.CompletedTask;
 
     public string Role => role;
@@ -26,10 +26,10 @@ public sealed class MultiNodeProcess(
     public bool IsRunning => _process is { HasExited: false };
 
     /// <summary>Between <see cref="Pause"/> and <see cref="Resume"/>.</summary>
-    public bool IsPaused => IsRunning && _warden is not null;
+    public bool IsPaused => IsRunning && _watchdog is not null;
 
     /// <summary>Another program's .dll and its arguments, used from the next start on. Null uses the original program.</summary>
-    public IReadOnlyList<string>? Understudy { get; set; }
+    public IReadOnlyList<string>? ProgramOverride { get; set; }
 
     public int ProcessId => Started.Id;
 
@@ -53,7 +53,7 @@ public sealed class MultiNodeProcess(
             StandardOutputEncoding = Encoding.UTF8,
             StandardErrorEncoding = Encoding.UTF8,
         };
-        foreach (var argument in (string[])["exec", .. Understudy ?? [assembly, .. arguments]])
+        foreach (var argument in (string[])["exec", .. ProgramOverride ?? [assembly, .. arguments]])
         {
             start.ArgumentList.Add(argument);
         }
@@ -75,12 +75,12 @@ public sealed class MultiNodeProcess(
     public void Pause()
     {
         // A stopped process cannot detect that the test has exited. The shell detects it by the end of its input.
-        _warden ??= Process.Start(new ProcessStartInfo("sh", ["-c", $"read line || kill -9 {ProcessId.ToString(CultureInfo.InvariantCulture)}"])
+        _watchdog ??= Process.Start(new ProcessStartInfo("sh", ["-c", $"read line || kill -9 {ProcessId.ToString(CultureInfo.InvariantCulture)}"])
         {
             RedirectStandardInput = true,
         });
         Send(Signals.Stop);
-        if (!SpinWait.SpinUntil(() => Signals.IsStopped(ProcessId), EndPatience))
+        if (!SpinWait.SpinUntil(() => Signals.IsStopped(ProcessId), EndTimeout))
         {
             throw new MultiNodeException($"{role} does not stop at SIGSTOP");
         }
@@ -100,7 +100,7 @@ public sealed class MultiNodeProcess(
     public async Task KillAsync()
     {
         Send(Signals.Kill);
-        await EndAsync(EndPatience).ConfigureAwait(false);
+        await EndAsync(EndTimeout).ConfigureAwait(false);
         Log("--- killed");
     }
 
@@ -109,7 +109,7 @@ public sealed class MultiNodeProcess(
     public Task<int> StopAsync(TimeSpan? timeout = null)
     {
         Send(Signals.Terminate);
-        return EndAsync(timeout ?? EndPatience);
+        return EndAsync(timeout ?? EndTimeout);
     }
 
     /// <summary>Waits for the end.</summary>
@@ -163,12 +163,12 @@ public sealed class MultiNodeProcess(
 
     private void Dismiss()
     {
-        if (_warden is { } warden)
+        if (_watchdog is { } warden)
         {
             warden.Kill();
             warden.WaitForExit();
             warden.Dispose();
-            _warden = null;
+            _watchdog = null;
         }
     }
 

@@ -9,7 +9,7 @@ namespace ActorBroker.MultiNode.Conducting;
 /// <remarks>Commands run concurrently on the thread pool.</remarks>
 public sealed class RoleAgent : IDisposable
 {
-    private static readonly TimeSpan BarrierPatience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan BarrierTimeout = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentDictionary<string, Func<JsonElement, Task<object?>>> _commands = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, TaskCompletionSource> _barriers = new(StringComparer.Ordinal);
@@ -60,11 +60,11 @@ public sealed class RoleAgent : IDisposable
         await _lines.WriteAsync(new Line(Kinds.Entered, Name: barrier)).ConfigureAwait(false);
         try
         {
-            await released.Task.WaitAsync(BarrierPatience).ConfigureAwait(false);
+            await released.Task.WaitAsync(BarrierTimeout).ConfigureAwait(false);
         }
         catch (TimeoutException late)
         {
-            throw new TimeoutException($"{Role}: barrier {barrier} was not opened within {BarrierPatience.TotalSeconds} s", late);
+            throw new TimeoutException($"{Role}: barrier {barrier} was not opened within {BarrierTimeout.TotalSeconds} s", late);
         }
     }
 
@@ -77,7 +77,7 @@ public sealed class RoleAgent : IDisposable
             switch (line.Kind)
             {
                 case Kinds.Run:
-                    _ = Task.Run(() => AnswerAsync(line));
+                    _ = Task.Run(() => RespondAsync(line));
                     break;
                 case Kinds.Released when _barriers.TryRemove(line.Name!, out var barrier):
                     barrier.TrySetResult();
@@ -94,25 +94,25 @@ public sealed class RoleAgent : IDisposable
         _lines.Dispose();
     }
 
-    private async Task AnswerAsync(Line line)
+    private async Task RespondAsync(Line line)
     {
-        Line answer;
+        Line response;
         try
         {
             var result = _commands.TryGetValue(line.Name!, out var handler)
                 ? await handler(line.Body ?? default).ConfigureAwait(false)
                 : throw new MultiNodeException($"no such command; there are {string.Join(", ", _commands.Keys.Order(StringComparer.Ordinal))}");
-            answer = new Line(Kinds.Result, line.Id, Body: JsonLines.ToElement(result));
+            response = new Line(Kinds.Result, line.Id, Body: JsonLines.ToElement(result));
         }
         catch (Exception failed)
         {
             // The calling test decides what a failure means.
-            answer = new Line(Kinds.Result, line.Id, Error: $"{failed.GetType().Name}: {failed.Message}");
+            response = new Line(Kinds.Result, line.Id, Error: $"{failed.GetType().Name}: {failed.Message}");
         }
 
         try
         {
-            await _lines.WriteAsync(answer).ConfigureAwait(false);
+            await _lines.WriteAsync(response).ConfigureAwait(false);
         }
         catch (IOException)
         {

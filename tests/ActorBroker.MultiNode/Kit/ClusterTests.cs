@@ -9,7 +9,7 @@ namespace ActorBroker.MultiNode.Kit;
 public sealed class ClusterTests(ITestOutputHelper output)
 {
     [Fact]
-    public Task Conditions_are_asked_of_the_nodes_that_are_up() => Cluster.RunAsync(2, output, async cluster =>
+    public Task Conditions_are_checked_only_on_running_nodes() => Cluster.RunAsync(2, output, async cluster =>
     {
         await cluster.StartAsync();
         cluster.CutOff(1);
@@ -35,13 +35,13 @@ public sealed class ClusterTests(ITestOutputHelper output)
     });
 
     [Fact]
-    public Task A_node_that_cannot_start_says_why() => Cluster.RunAsync(1, output, async cluster =>
+    public Task A_node_that_cannot_start_reports_why() => Cluster.RunAsync(1, output, async cluster =>
     {
         cluster[1].Config = "broker.log.flush-policy = sometimes";
 
         await Assert.ThrowsAsync<MultiNodeException>(() => cluster.StartAsync());
 
-        Assert.Equal(1, await cluster[1].Process.EndAsync(Cluster.Patience));
+        Assert.Equal(1, await cluster[1].Process.EndAsync(Cluster.TimeLimit));
         Assert.Contains("flush-policy", cluster[1].Process.Tail(), StringComparison.Ordinal);
     });
 }

@@ -29,17 +29,17 @@ internal sealed class EchoRoles : IAsyncDisposable
 
         foreach (var name in names)
         {
-            await roles.Conductor.ConnectedAsync(name, Cluster.Patience);
+            await roles.Conductor.ConnectedAsync(name, Cluster.TimeLimit);
             await roles.AddressAsync(name);
         }
 
         return roles;
     }
 
-    public async Task<Answer> AskAsync(string from, string to, string text, TimeSpan timeout)
+    public async Task<EchoResponse> AskAsync(string from, string to, string text, TimeSpan timeout)
     {
-        var question = new Question(await AddressAsync(to), text, (int)timeout.TotalMilliseconds);
-        return (await Conductor.RunOnAsync(from, EchoRole.Ask, question, timeout + Cluster.Patience)).Deserialize<Answer>()!;
+        var request = new EchoRequest(await AddressAsync(to), text, (int)timeout.TotalMilliseconds);
+        return (await Conductor.RunOnAsync(from, EchoRole.Ask, request, timeout + Cluster.TimeLimit)).Deserialize<EchoResponse>()!;
     }
 
     public async ValueTask DisposeAsync()

@@ -12,7 +12,7 @@ public sealed class KitTests
     private static readonly TimeSpan Silence = TimeSpan.FromMilliseconds(500);
 
     [Fact]
-    public async Task A_barrier_opens_when_all_have_come()
+    public async Task A_barrier_opens_when_all_roles_have_arrived()
     {
         await using var roles = await EchoRoles.StartAsync("a", "b");
         var first = roles.Conductor.RunOnAsync("a", "enter", new { name = "noon" });
@@ -28,7 +28,7 @@ public sealed class KitTests
     }
 
     [Fact]
-    public async Task What_a_role_cannot_do_fails_with_the_reason()
+    public async Task A_failed_command_reports_its_reason()
     {
         await using var roles = await EchoRoles.StartAsync("a");
 
@@ -49,12 +49,12 @@ public sealed class KitTests
 
         roles.Conductor.Dispose();
 
-        Assert.Equal(128 + 9, await roles.Processes["a"].EndAsync(Cluster.Patience));
-        Assert.Equal(128 + 9, await roles.Processes["b"].EndAsync(Cluster.Patience));
+        Assert.Equal(128 + 9, await roles.Processes["a"].EndAsync(Cluster.TimeLimit));
+        Assert.Equal(128 + 9, await roles.Processes["b"].EndAsync(Cluster.TimeLimit));
     }
 
     [Fact]
-    public async Task A_folder_goes_with_the_process_that_made_it()
+    public async Task A_guarded_folder_is_deleted_when_its_process_ends()
     {
         await using var roles = await EchoRoles.StartAsync("a");
         var folder = (await roles.Conductor.RunOnAsync("a", EchoRole.MakeFolder)).GetString();
@@ -62,11 +62,11 @@ public sealed class KitTests
 
         await roles.Processes["a"].KillAsync();
 
-        using var patience = new CancellationTokenSource(Cluster.Patience);
+        using var timeout = new CancellationTokenSource(Cluster.TimeLimit);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         while (Directory.Exists(folder))
         {
-            await timer.WaitForNextTickAsync(patience.Token);
+            await timer.WaitForNextTickAsync(timeout.Token);
         }
     }
 
@@ -74,34 +74,34 @@ public sealed class KitTests
     [InlineData(nameof(FaultDirection.Send))]
     [InlineData(nameof(FaultDirection.Receive))]
     [InlineData(nameof(FaultDirection.Both))]
-    public async Task A_cut_off_network_is_silent_until_it_is_whole_again(string name)
+    public async Task A_partitioned_network_delivers_nothing_until_it_heals(string name)
     {
         var direction = Enum.Parse<FaultDirection>(name);
         await using var roles = await EchoRoles.StartAsync("a", "b");
-        Assert.Equal("before", (await roles.AskAsync("a", "b", "before", Cluster.Patience)).Text);
+        Assert.Equal("before", (await roles.AskAsync("a", "b", "before", Cluster.TimeLimit)).Text);
 
         roles.Links.Set("a", "b", direction, LinkFault.Blackhole);
         Assert.Null((await roles.AskAsync("a", "b", "late", Silence)).Text);
         Assert.Null((await roles.AskAsync("b", "a", "late", Silence)).Text);
         roles.Links.Set("a", "b", direction, LinkFault.None);
 
-        Assert.Equal("after", (await roles.AskAsync("a", "b", "after", Cluster.Patience)).Text);
-        Assert.Equal("after", (await roles.AskAsync("b", "a", "after", Cluster.Patience)).Text);
+        Assert.Equal("after", (await roles.AskAsync("a", "b", "after", Cluster.TimeLimit)).Text);
+        Assert.Equal("after", (await roles.AskAsync("b", "a", "after", Cluster.TimeLimit)).Text);
     }
 
     [Fact]
-    public async Task A_slow_network_makes_answers_late()
+    public async Task A_slow_network_delays_responses()
     {
         var delay = TimeSpan.FromMilliseconds(300);
         await using var roles = await EchoRoles.StartAsync("a", "b");
-        Assert.Equal("before", (await roles.AskAsync("a", "b", "before", Cluster.Patience)).Text);
+        Assert.Equal("before", (await roles.AskAsync("a", "b", "before", Cluster.TimeLimit)).Text);
 
         roles.Links.Set("a", "b", FaultDirection.Both, new LinkFault(Delay: delay));
-        var late = await roles.AskAsync("a", "b", "late", Cluster.Patience);
+        var late = await roles.AskAsync("a", "b", "late", Cluster.TimeLimit);
 
         Assert.Equal("late", late.Text);
-        Assert.InRange(late.TookMs, 2 * delay.TotalMilliseconds * 0.95, Cluster.Patience.TotalMilliseconds);   // there and back; timers count in milliseconds
+        Assert.InRange(late.TookMs, 2 * delay.TotalMilliseconds * 0.95, Cluster.TimeLimit.TotalMilliseconds);   // there and back; timers count in milliseconds
         roles.Links.Set("a", "b", FaultDirection.Both, LinkFault.None);
-        Assert.Equal("after", (await roles.AskAsync("a", "b", "after", Cluster.Patience)).Text);
+        Assert.Equal("after", (await roles.AskAsync("a", "b", "after", Cluster.TimeLimit)).Text);
     }
 }

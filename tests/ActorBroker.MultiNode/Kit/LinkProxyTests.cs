@@ -73,7 +73,7 @@ public sealed class LinkProxyTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task A_connection_into_a_black_hole_is_not_seen_until_it_is_over()
+    public async Task A_connection_into_a_black_hole_is_not_seen_until_the_fault_ends()
     {
         Listen();
         _links.Set("b", "a", FaultDirection.Receive, LinkFault.Blackhole);
@@ -83,11 +83,11 @@ public sealed class LinkProxyTests(ITestOutputHelper output) : IDisposable
 
         _links.Set("b", "a", FaultDirection.Receive, LinkFault.None);
 
-        _sockets.Add(await accepting.WaitAsync(Cluster.Patience));
+        _sockets.Add(await accepting.WaitAsync(Cluster.TimeLimit));
     }
 
     [Fact]
-    public async Task A_cut_resets_connections_and_those_that_are_new()
+    public async Task A_cut_resets_existing_and_new_connections()
     {
         var (a, b) = await ConnectAsync();
         _links.Set("a", "b", FaultDirection.Both, LinkFault.Cut);
@@ -101,7 +101,7 @@ public sealed class LinkProxyTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task Delayed_bytes_are_late_and_not_slow()
+    public async Task A_delay_adds_latency_and_does_not_limit_throughput()
     {
         var delay = TimeSpan.FromMilliseconds(300);
         var bytes = new byte[10 * LinkConnection.PieceBytesMax];
@@ -124,7 +124,7 @@ public sealed class LinkProxyTests(ITestOutputHelper output) : IDisposable
         var clock = Stopwatch.StartNew();
         await Task.WhenAll(a.SendAsync(bytes), c.SendAsync(bytes), ReadAsync(b, new byte[bytes.Length]), ReadAsync(d, new byte[bytes.Length]));
 
-        Assert.InRange(clock.Elapsed, TimeSpan.FromSeconds(0.4), Cluster.Patience);    // half a second, less what it makes up for
+        Assert.InRange(clock.Elapsed, TimeSpan.FromSeconds(0.4), Cluster.TimeLimit);    // half a second, less what it makes up for
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public sealed class LinkProxyTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_does_not_listen_resets_whoever_connects()
+    public async Task A_connection_to_a_node_that_is_not_listening_is_reset()
     {
         Listen();
         _b.Stop();
@@ -152,18 +152,18 @@ public sealed class LinkProxyTests(ITestOutputHelper output) : IDisposable
     }
 
     [Fact]
-    public async Task Who_is_no_node_has_no_faults()
+    public async Task Connections_from_unknown_origins_have_no_faults()
     {
         Listen();
         _links.Set("a", "b", FaultDirection.Both, LinkFault.Cut);
 
-        var stranger = await OpenAsync('?');
+        var unknownPeer = await OpenAsync('?');
 
         var b = await _b.AcceptSocketAsync();
         _sockets.Add(b);
         await ReadAsync(b, new byte[1]);
         await b.SendAsync(new byte[] { 1 });
-        await ReadAsync(stranger, new byte[1]);
+        await ReadAsync(unknownPeer, new byte[1]);
     }
 
     public void Dispose()
@@ -189,7 +189,7 @@ public sealed class LinkProxyTests(ITestOutputHelper output) : IDisposable
         }
     }
 
-    private static Task<int> ReceiveAsync(Socket from, Memory<byte> bytes) => from.ReceiveAsync(bytes).AsTask().WaitAsync(Cluster.Patience);
+    private static Task<int> ReceiveAsync(Socket from, Memory<byte> bytes) => from.ReceiveAsync(bytes).AsTask().WaitAsync(Cluster.TimeLimit);
 
     private static async Task AssertSilentAsync(Socket socket)
     {

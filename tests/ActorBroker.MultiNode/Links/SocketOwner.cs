@@ -11,7 +11,7 @@ internal static class SocketOwner
     private const int LocalColumn = 1, RemoteColumn = 2, InodeColumn = 9;
 
     /// <summary>The tables are read in chunks, so a line can be missed when another is removed concurrently.</summary>
-    private const int LooksMax = 5;
+    private const int AttemptsMax = 5;
 
     private static readonly string[] Tables = ["/proc/net/tcp6", "/proc/net/tcp"];
 
@@ -20,7 +20,7 @@ internal static class SocketOwner
     public static int? Among(IEnumerable<int> processIds, Socket accepted)
     {
         var (local, remote) = (PortOf(accepted.RemoteEndPoint), PortOf(accepted.LocalEndPoint));
-        var line = Enumerable.Range(0, LooksMax).SelectMany(_ => Tables).Where(File.Exists).SelectMany(File.ReadLines)
+        var line = Enumerable.Range(0, AttemptsMax).SelectMany(_ => Tables).Where(File.Exists).SelectMany(File.ReadLines)
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .FirstOrDefault(columns => columns[LocalColumn].EndsWith(local, StringComparison.Ordinal) && columns[RemoteColumn].EndsWith(remote, StringComparison.Ordinal));
         return line is null ? null : processIds.Where(id => Holds(id, $"socket:[{line[InodeColumn]}]")).Select(id => (int?)id).FirstOrDefault();

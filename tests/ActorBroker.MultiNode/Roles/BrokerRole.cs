@@ -25,7 +25,7 @@ internal static class BrokerRole
     public const string Voters = "voters";
 
     /// <summary>Returns how often the node has started in this process.</summary>
-    public const string Lives = "lives";
+    public const string StartCount = "lives";
 
     /// <summary>Takes a <see cref="TimeSpan"/> and sets the node's wall clock offset to it. Requires a <see cref="SteppedClock"/>.</summary>
     public const string StepClock = "step-clock";
@@ -35,7 +35,7 @@ internal static class BrokerRole
 
     public const string TopicIsReady = "ready";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(10);
 
     public static async Task<int> RunAsync(RoleAgent agent, string config, SteppedClock? clock, Func<Task> obey)
     {
@@ -45,18 +45,18 @@ internal static class BrokerRole
             context.Cancel = true;
             stop.Cancel();
         });
-        var life = new Life(config, clock, stop.Token);
-        agent.Register(Ready, async _ => (await life.Node).Bootstrap);
-        agent.Register(Image, async _ => Summarize((await life.Node).Metadata));
-        agent.Register(Members, async _ => MembersOf(await life.Node));
-        agent.Register(Voters, async _ => await VotersAsync((await life.Node).Metadata));
-        agent.Register(Lives, _ => Task.FromResult<object?>(life.Number));
+        var runner = new NodeRunner(config, clock, stop.Token);
+        agent.Register(Ready, async _ => (await runner.Node).Bootstrap);
+        agent.Register(Image, async _ => Summarize((await runner.Node).Metadata));
+        agent.Register(Members, async _ => MembersOf(await runner.Node));
+        agent.Register(Voters, async _ => await VotersAsync((await runner.Node).Metadata));
+        agent.Register(StartCount, _ => Task.FromResult<object?>(runner.Number));
         agent.Register(StepClock, args => Task.FromResult<object?>(clock!.Step = args.Deserialize<TimeSpan>()));
-        agent.Register(CreateTopic, async args => await CreateAsync((await life.Node).Metadata, args.Deserialize<NewTopic>()!));
+        agent.Register(CreateTopic, async args => await CreateAsync((await runner.Node).Metadata, args.Deserialize<NewTopic>()!));
         _ = obey();
         try
         {
-            await RunAsync(life, StoppedAsync(stop.Token));
+            await RunAsync(runner, StoppedAsync(stop.Token));
         }
         catch (Exception failed) when (failed is NodeStartException or OperationCanceledException)
         {
@@ -67,12 +67,12 @@ internal static class BrokerRole
         return 0;
     }
 
-    private static async Task RunAsync(Life life, Task stopped)
+    private static async Task RunAsync(NodeRunner runner, Task stopped)
     {
         var isExpelled = true;
         while (isExpelled)
         {
-            await using var node = await life.BeginAsync();
+            await using var node = await runner.BeginAsync();
             await Console.Out.WriteLineAsync($"ready node={node.NodeId} kafka={node.Bootstrap} akka={node.AkkaAddress} data={node.DataFolder}");
             await Task.WhenAny(stopped, node.Ended);
             isExpelled = node.WasExpelled;
@@ -105,7 +105,7 @@ internal static class BrokerRole
     }
 
     private static async Task<int[]> VotersAsync(IClusterMetadata metadata) =>
-        await metadata.Controller.Ask<IReply>(new DescribeQuorum(new RequestId(1, 0)), Patience) is QuorumDescribed quorum
+        await metadata.Controller.Ask<IReply>(new DescribeQuorum(new RequestId(1, 0)), TimeLimit) is QuorumDescribed quorum
             ? [.. quorum.Voters.Select(voter => voter.Node.Value).Order()]
             : [];
 
@@ -123,7 +123,7 @@ internal static class BrokerRole
     }
 
     /// <summary>Runs the node, and restarts it each time it is downed.</summary>
-    private sealed class Life(string config, SteppedClock? clock, CancellationToken stop)
+    private sealed class NodeRunner(string config, SteppedClock? clock, CancellationToken stop)
     {
         private TaskCompletionSource<BrokerNode> _node = New();
 

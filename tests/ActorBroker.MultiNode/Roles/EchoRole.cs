@@ -14,7 +14,7 @@ internal static class EchoRole
     /// <summary>Returns the path of a folder that the process guards.</summary>
     public const string MakeFolder = "make-folder";
 
-    /// <summary>Takes a <see cref="Question"/> and returns an <see cref="Answer"/>.</summary>
+    /// <summary>Takes a <see cref="EchoRequest"/> and returns an <see cref="EchoResponse"/>.</summary>
     public const string Ask = "ask";
 
     public static async Task<int> RunAsync(RoleAgent agent, string config, Func<Task> obey)
@@ -22,26 +22,26 @@ internal static class EchoRole
         using var system = ActorSystem.Create("echo", config);
         system.ActorOf(Props.Create(() => new Echo()), "echo");
         agent.Register(Address, _ => Task.FromResult<object?>(((ExtendedActorSystem)system).Provider.DefaultAddress.ToString()));
-        agent.Register(Ask, async args => await AskAsync(system, args.Deserialize<Question>()!));
+        agent.Register(Ask, async args => await AskAsync(system, args.Deserialize<EchoRequest>()!));
         agent.Register(MakeFolder, _ => Task.FromResult<object?>(new GuardedFolder().Path));
         await obey();
         return 0;
     }
 
-    private static async Task<Answer> AskAsync(ActorSystem system, Question question)
+    private static async Task<EchoResponse> AskAsync(ActorSystem system, EchoRequest request)
     {
         var began = Stopwatch.GetTimestamp();
         string? text;
         try
         {
-            text = await system.ActorSelection(question.Address + "/user/echo").Ask<string>(question.Text, TimeSpan.FromMilliseconds(question.TimeoutMs));
+            text = await system.ActorSelection(request.Address + "/user/echo").Ask<string>(request.Text, TimeSpan.FromMilliseconds(request.TimeoutMs));
         }
         catch (AskTimeoutException)
         {
             text = null;
         }
 
-        return new Answer(text, Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+        return new EchoResponse(text, Stopwatch.GetElapsedTime(began).TotalMilliseconds);
     }
 
     private sealed class Echo : UntypedActor
@@ -51,7 +51,7 @@ internal static class EchoRole
 }
 
 /// <param name="Address">The address of the target actor system.</param>
-internal sealed record Question(string Address, string Text, int TimeoutMs);
+internal sealed record EchoRequest(string Address, string Text, int TimeoutMs);
 
 /// <param name="Text">Null on a timeout.</param>
-internal sealed record Answer(string? Text, double TookMs);
+internal sealed record EchoResponse(string? Text, double TookMs);

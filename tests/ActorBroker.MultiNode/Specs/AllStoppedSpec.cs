@@ -7,7 +7,7 @@ namespace ActorBroker.MultiNode.Specs;
 public sealed class AllStoppedSpec(ITestOutputHelper output)
 {
     [Fact]
-    public Task Nodes_that_are_all_told_to_stop_do_not_wait_for_each_other() => Cluster.RunAsync(3, output, async cluster =>
+    public Task Nodes_that_all_shut_down_do_not_wait_for_each_other() => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster.AwaitImagesAsync(image => image.IsWhole(3), "three nodes");

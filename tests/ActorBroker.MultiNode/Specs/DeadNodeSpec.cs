@@ -38,19 +38,19 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
 
     /// <summary>The pause is long enough to make the node unreachable, but too short for it to be downed.</summary>
     [Fact]
-    public Task A_node_that_stood_still_goes_on_with_its_partitions() => Cluster.RunAsync(3, output, async cluster =>
+    public Task A_paused_node_resumes_with_its_partitions() => Cluster.RunAsync(3, output, async cluster =>
     {
         var held = await StartAsync(cluster);
         cluster.Pause(Dead);
         await cluster.AwaitImagesAsync(image => image.Node(Dead)?.Status == "Offline", "it is missed");
         cluster.Resume(Dead);
         await AssertBackAsync(cluster, held);
-        Assert.Equal(1, await cluster[Dead].LivesAsync());
-    }, Cluster.NobodyIsExpelled);
+        Assert.Equal(1, await cluster[Dead].StartCountAsync());
+    }, Cluster.NoDowning);
 
     /// <summary>A dead node's unreachability reports persist. They must not cause other nodes to be downed.</summary>
     [Fact]
-    public Task A_killed_node_that_could_not_reach_another_does_not_take_it_with_it() => Cluster.RunAsync(3, output, async cluster =>
+    public Task A_killed_node_that_could_not_reach_another_does_not_get_it_downed() => Cluster.RunAsync(3, output, async cluster =>
     {
         await StartAsync(cluster);
         var controller = cluster[await cluster.MetadataLeaderAsync()];
@@ -60,7 +60,7 @@ public sealed class DeadNodeSpec(ITestOutputHelper output)
         await cluster.Kill9Async(killed);
         await cluster.AwaitImagesAsync(image => image.Node(killed)?.Status == "Offline", "it is missed");
         Assert.Equal("Online", (await controller.ImageAsync()).Node(other)?.Status);
-    }, Cluster.NobodyIsExpelled);
+    }, Cluster.NoDowning);
 
     /// <returns>The partitions of the node that will fail. Each has one record.</returns>
     private static async Task<HashSet<int>> StartAsync(Cluster cluster)

@@ -18,7 +18,7 @@ public sealed class DelaySpec(ITestOutputHelper output)
     private const int Count = 1500;
 
     [Fact]
-    public Task Each_record_comes_once_when_its_time_has_come_whatever_becomes_of_its_leader() => Cluster.RunAsync(3, output, async cluster =>
+    public Task Each_delayed_record_is_delivered_once_when_due_despite_leader_failures() => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
@@ -64,7 +64,7 @@ public sealed class DelaySpec(ITestOutputHelper output)
 
         async Task ReadAsync(int count)
         {
-            while ((released.Count < count || dead.Count < Count) && await records.MoveNextAsync().AsTask().WaitAsync(Cluster.Patience))
+            while ((released.Count < count || dead.Count < Count) && await records.MoveNextAsync().AsTask().WaitAsync(Cluster.TimeLimit))
             {
                 (records.Current.Topic == Retry ? released : (ICollection<string>)dead).Add(records.Current.Value!);
             }

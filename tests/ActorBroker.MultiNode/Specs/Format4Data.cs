@@ -27,13 +27,13 @@ internal static class Format4Data
     /// <summary>Receives so many jobs, and accepts those that are done.</summary>
     private static async Task<HashSet<string>> WorkAsync(Cluster cluster, int count)
     {
-        using var patience = new CancellationTokenSource(Cluster.Patience);
+        using var timeout = new CancellationTokenSource(Cluster.TimeLimit);
         using var system = ActorSystem.Create(
             "application", $"""akka.loglevel = ERROR, actorbroker.client.contact-points = ["127.0.0.1:{cluster[1].KafkaPort}"]""");
         await using var queue = BrokerClient.Get(system)
             .CreateShareConsumer(new ShareConsumerOptions<string, string> { GroupId = Workers, Topics = ["jobs"] });
         Dictionary<Offset, string> jobs = [];
-        while (jobs.Count < count && await queue.ReceiveAsync(patience.Token) is { } job)
+        while (jobs.Count < count && await queue.ReceiveAsync(timeout.Token) is { } job)
         {
             jobs[job.Record.Offset] = job.Value;
             if (job.Value == "done")
@@ -42,7 +42,7 @@ internal static class Format4Data
             }
         }
 
-        await queue.CommitAsync(patience.Token);
+        await queue.CommitAsync(timeout.Token);
         return [.. jobs.Values];
     }
 

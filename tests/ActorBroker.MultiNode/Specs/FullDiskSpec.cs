@@ -13,7 +13,7 @@ namespace ActorBroker.MultiNode.Specs;
 public sealed class FullDiskSpec(ITestOutputHelper output)
 {
     [SkippableFact]
-    public async Task Others_lead_what_a_node_with_a_full_disk_led_until_it_has_room_again()
+    public async Task Leadership_leaves_a_node_with_a_full_disk_until_it_has_space_again()
     {
         using var disk = SmallDisk.Mount(megabytes: 64);
         await Cluster.RunAsync(3, output, async cluster =>
@@ -24,17 +24,17 @@ public sealed class FullDiskSpec(ITestOutputHelper output)
             await cluster.AwaitVotersAsync(1, 2, 3);
             await using var load = await ReplicatedLoad.StartAsync(cluster, output, replicas: 3);
 
-            await load.GoThroughAsync("the disk of node 1 is full", () =>
+            await load.RunFaultAsync("the disk of node 1 is full", () =>
             {
                 disk.Fill();
                 return load.AwaitInSyncAsync(2, except: 1);
             });
             Assert.Matches("orders-.: fenced, .*No space left on device.*recovers without a restart", cluster[1].Process.Tail());
 
-            await load.GoThroughAsync("topics are created until node 1 has no room for metadata", () => CreateTopicsAsync(cluster));
+            await load.RunFaultAsync("topics are created until node 1 has no room for metadata", () => CreateTopicsAsync(cluster));
             Assert.DoesNotContain(await ReplicatedLoad.PartitionsAsync(cluster[1]), partition => partition.Leader == new NodeId(1));
 
-            await load.GoThroughAsync("node 1 has room again", async () =>
+            await load.RunFaultAsync("node 1 has room again", async () =>
             {
                 disk.MakeRoom();
                 await load.AwaitInSyncAsync(3);

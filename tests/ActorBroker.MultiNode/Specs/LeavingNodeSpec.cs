@@ -12,7 +12,7 @@ public sealed class LeavingNodeSpec(ITestOutputHelper output)
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task A_node_that_leaves_hands_over_its_partitions_and_loses_no_record(bool isMetadataLeader) => Cluster.RunAsync(3, output, async cluster =>
+    public Task A_leaving_node_transfers_its_partitions_and_loses_no_record(bool isMetadataLeader) => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster.AwaitImagesAsync(image => image.IsWhole(3), "three nodes");

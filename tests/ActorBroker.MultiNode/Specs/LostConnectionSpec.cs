@@ -8,7 +8,7 @@ namespace ActorBroker.MultiNode.Specs;
 public sealed class LostConnectionSpec(ITestOutputHelper output)
 {
     [Fact]
-    public Task Connections_that_are_reset_cost_the_metadata_no_election() => Cluster.RunAsync(3, output, async cluster =>
+    public Task Connection_resets_cause_no_metadata_election() => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster.AwaitImagesAsync(image => image.IsWhole(3), "three nodes");

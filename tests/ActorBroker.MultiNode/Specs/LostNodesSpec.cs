@@ -14,7 +14,7 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
     private const int Partitions = 3;
 
     [Fact]
-    public Task The_last_of_three_nodes_goes_on_with_what_it_has_and_new_ones_join_it() => Cluster.RunAsync(3, output, async cluster =>
+    public Task The_last_of_three_nodes_forces_a_new_quorum_and_new_nodes_join_it() => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
@@ -41,8 +41,8 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
         await ProduceAsync(cluster, "afterwards");
 
         cluster[1].Launch();
-        await Assert.ThrowsAsync<MultiNodeException>(() => cluster[1].ReadyAsync(Cluster.Patience));
-        Assert.Equal(1, await cluster[1].Process.EndAsync(Cluster.Patience));
+        await Assert.ThrowsAsync<MultiNodeException>(() => cluster[1].ReadyAsync(Cluster.TimeLimit));
+        Assert.Equal(1, await cluster[1].Process.EndAsync(Cluster.TimeLimit));
         Assert.Contains("start it with an empty data folder", cluster[1].Process.Tail(), StringComparison.Ordinal);
 
         cluster[1].DataFolder += "-new";
@@ -55,18 +55,18 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
         await cluster.Kill9Async(3);
         await cluster.AwaitImagesAsync(image => image.Topic("orders")!.Partitions.All(partition => partition.Leader is 1 or 2), "the new ones lead");
         Assert.All(await ConsumeAsync(cluster), values => Assert.Equal(["before", "afterwards"], values));
-    }, Cluster.NobodyIsExpelled);
+    }, Cluster.NoDowning);
 
     [Theory]
     [InlineData(3)]
     [InlineData(600)]
-    public Task The_last_node_is_stopped_without_waiting_for_those_that_are_lost(int expelledAfter) => Cluster.RunAsync(3, output, async cluster =>
+    public Task The_last_node_stops_without_waiting_for_lost_nodes(int downedAfter) => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
         await Task.WhenAll(cluster.Kill9Async(1), cluster.Kill9Async(2));
         await cluster.StopAsync(3);
-    }, $"broker.cluster.leave-timeout = 10m\nakka.cluster.split-brain-resolver.stable-after = {expelledAfter}s");
+    }, $"broker.cluster.leave-timeout = 10m\nakka.cluster.split-brain-resolver.stable-after = {downedAfter}s");
 
     [Fact]
     public Task A_node_is_removed_and_another_takes_its_place_while_clients_write_and_read() => Cluster.RunAsync(4, output, async cluster =>
@@ -74,7 +74,7 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
         await cluster.StartAsync(1, 2, 3);
         await cluster.AwaitVotersAsync(1, 2, 3);
         await using var load = await ReplicatedLoad.StartAsync(cluster, output, replicas: 3);
-        await load.GoThroughAsync("node 3 is removed", async () =>
+        await load.RunFaultAsync("node 3 is removed", async () =>
         {
             await cluster.Kill9Async(3);
             await cluster.AwaitImagesAsync(image => image.Node(3)!.Status == "Offline", "it is missed");
@@ -82,18 +82,18 @@ public sealed class LostNodesSpec(ITestOutputHelper output)
             await admin.RemoveNodeAsync(new NodeId(3));
             await cluster.AwaitImagesAsync(image => image.Node(3) is null && ReplicatedLoad.IsReplicated(image, 2, lost: 3), "nobody counts on it any more");
         });
-        await load.GoThroughAsync("node 4 comes", async () =>
+        await load.RunFaultAsync("node 4 comes", async () =>
         {
             await cluster.StartAsync(4);
             await cluster.AwaitImagesAsync(image => ReplicatedLoad.IsReplicated(image, 3), "all partitions have three replicas again");
         });
-        await load.GoThroughAsync("preferred leaders are elected", () => cluster.AwaitAllAsync(async node =>
+        await load.RunFaultAsync("preferred leaders are elected", () => cluster.AwaitAllAsync(async node =>
         {
             using var admin = node.Admin();
             return (await admin.ElectLeadersAsync()).All(election => election.Refusal is null) && (await node.ImageAsync()).Topics.All(IsLedAsPreferred);
         }, "preferred leaders lead"));
         await load.VerifyAsync();
-    }, Cluster.NobodyIsExpelled);
+    }, Cluster.NoDowning);
 
     private static bool IsLedAsPreferred(TopicSummary topic) => topic.Partitions.All(partition => partition.Leader == partition.Replicas[0]);
 

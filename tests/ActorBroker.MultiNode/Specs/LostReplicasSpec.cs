@@ -12,7 +12,7 @@ public sealed class LostReplicasSpec(ITestOutputHelper output)
     private const int Partitions = 6;
 
     [Fact]
-    public Task Of_two_replicas_the_one_that_is_left_waits_until_somebody_accepts_the_loss() => Cluster.RunAsync(3, output, async cluster =>
+    public Task The_survivor_of_two_replicas_waits_for_an_unclean_leader_election() => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
@@ -38,7 +38,7 @@ public sealed class LostReplicasSpec(ITestOutputHelper output)
         {
             Assert.Equal(["before"], await cluster.ConsumeAsync("orders", partition));
         }
-    }, "broker.cluster.replace-delay = 2s\n" + Cluster.NobodyIsExpelled);
+    }, "broker.cluster.replace-delay = 2s\n" + Cluster.NoDowning);
 
     [Fact]
     public Task A_drained_node_that_keeps_its_replicas_leads_none_of_them_until_it_is_used_again() => Cluster.RunAsync(3, output, async cluster =>
@@ -53,5 +53,5 @@ public sealed class LostReplicasSpec(ITestOutputHelper output)
 
         await admin.DrainNodeAsync(new NodeId(3), isDraining: false);
         await cluster.AwaitImagesAsync(image => image.Topic("orders")!.Partitions.Count(partition => partition.Leader == 3) == Partitions / 3, "it leads its share again");
-    }, Cluster.NobodyIsExpelled);
+    }, Cluster.NoDowning);
 }

@@ -15,7 +15,7 @@ public sealed class MetadataLeaderSpec(ITestOutputHelper output)
     private static readonly TimeSpan CreatedWithin = TimeSpan.FromSeconds(3);
 
     [Fact]
-    public Task Topics_confirmed_while_the_metadata_leader_is_killed_are_there_and_none_is_there_in_part() => Cluster.RunAsync(3, output, async cluster =>
+    public Task Topic_creation_is_durable_and_atomic_when_the_metadata_leader_is_killed() => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster.AwaitImagesAsync(image => image.IsWhole(3), "three nodes");
@@ -67,7 +67,7 @@ public sealed class MetadataLeaderSpec(ITestOutputHelper output)
         await cluster.AwaitSameImagesAsync();
         await cluster[leader].CreateTopicAsync("afterwards", Partitions);
         await cluster.AwaitImagesAsync(image => image.Topic("afterwards")?.IsSettled == true, "a topic that was created through it");
-    }, Cluster.NobodyIsExpelled);
+    }, Cluster.NoDowning);
 
     private static async Task CreateAsync(ClusterNode node, ConcurrentBag<string> confirmed, ConcurrentDictionary<string, string> unconfirmed, CancellationToken stop)
     {

@@ -11,16 +11,16 @@ public sealed class MinoritySpec(ITestOutputHelper output)
 {
     private const int Partitions = 6;
 
-    private const string ExpelledSoon = "akka.cluster.split-brain-resolver.stable-after = 3s\n";
+    private const string FastDowning = "akka.cluster.split-brain-resolver.stable-after = 3s\n";
 
     /// <summary>Makes Akka log its actions, such as forming a cluster.</summary>
-    private const string AkkaSaysWhatItDoes = """akka.stdout-logger-class = "ActorBroker.Observability.LogLines, ActorBroker" """;
+    private const string AkkaLogging = """akka.stdout-logger-class = "ActorBroker.Observability.LogLines, ActorBroker" """;
 
     /// <summary>The network partition heals before any node is downed.</summary>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public Task A_node_that_is_cut_off_changes_no_metadata_and_is_one_of_them_again_afterwards(bool isMetadataLeader) => Cluster.RunAsync(3, output, async cluster =>
+    public Task An_isolated_node_changes_no_metadata_and_rejoins_afterwards(bool isMetadataLeader) => Cluster.RunAsync(3, output, async cluster =>
     {
         var lonely = await StartAsync(cluster, isMetadataLeader);
         var other = cluster.Nodes.First(node => node.Id != lonely);
@@ -47,16 +47,16 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         var mayArriveLate = !isMetadataLeader && refusal.Contains("check whether the change was made", StringComparison.Ordinal);
         Assert.True(mayArriveLate || (await cluster[lonely].ImageAsync()).Topic("nowhere") is null, refusal);
         Assert.NotNull((await cluster[lonely].ImageAsync()).Topic("elsewhere"));
-        Assert.Equal(1, await cluster[lonely].LivesAsync());
+        Assert.Equal(1, await cluster[lonely].StartCountAsync());
         await using var again = await cluster[lonely].ConnectAsync();
         Assert.Equal(["alone"], await again.ConsumeAsync("orders", mine));
-    }, Cluster.NobodyIsExpelled);
+    }, Cluster.NoDowning);
 
     /// <summary>The first seed stays isolated long enough to form a separate one-node cluster.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public Task A_node_that_was_expelled_comes_back_with_its_data(int lonely) => Cluster.RunAsync(3, output, async cluster =>
+    public Task A_downed_node_rejoins_with_its_data(int lonely) => Cluster.RunAsync(3, output, async cluster =>
     {
         await StartAsync(cluster, isMetadataLeader: true);
         var other = cluster.Nodes.First(node => node.Id != lonely);
@@ -68,7 +68,7 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         }
 
         cluster.CutOff(lonely);
-        await cluster.AwaitAllAsync(async node => await node.LivesAsync() == (node.Id == lonely ? 2 : 1), "it is expelled and begins again");
+        await cluster.AwaitAllAsync(async node => await node.StartCountAsync() == (node.Id == lonely ? 2 : 1), "it is expelled and begins again");
         await other.CreateTopicAsync("elsewhere", Partitions);
         if (lonely == 1)
         {
@@ -80,7 +80,7 @@ public sealed class MinoritySpec(ITestOutputHelper output)
         await using var again = await cluster[lonely].ConnectAsync();
         Assert.Equal(["before"], await again.ConsumeAsync("orders", mine));
         Assert.Equal(before + 1, await again.ProduceAsync("orders", mine, "afterwards"));
-    }, ExpelledSoon + AkkaSaysWhatItDoes);
+    }, FastDowning + AkkaLogging);
 
     private static bool HasFoundedAgain(ClusterNode node)
     {

@@ -11,7 +11,7 @@ namespace ActorBroker.MultiNode.Specs;
 public sealed class OldDataSpec(ITestOutputHelper output)
 {
     [Fact]
-    public Task A_cluster_of_before_there_were_replicas_goes_on_and_gets_some() => Cluster.RunAsync(3, output, async cluster =>
+    public Task A_cluster_from_before_replication_starts_and_gains_replicas() => Cluster.RunAsync(3, output, async cluster =>
     {
         Unpack("before-replicas.zip", cluster);
         await cluster.StartAsync();

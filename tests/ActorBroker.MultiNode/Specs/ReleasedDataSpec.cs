@@ -48,7 +48,7 @@ public sealed class ReleasedDataSpec
 
     [Theory]
     [MemberData(nameof(Releases))]
-    public async Task What_a_release_has_stored_is_there_and_goes_on(string release)
+    public async Task Data_of_each_release_is_readable_and_writable(string release)
     {
         using var folder = new TemporaryFolder();
         var data = Path.Combine(folder.Path, "data");
@@ -127,10 +127,10 @@ public sealed class ReleasedDataSpec
         Assert.Equal("shop", Assert.Single(await admin.ListUsersAsync()).Key);
         Assert.Equal(Rule, Assert.Single(await admin.ListAccessAsync()));
         Assert.Equal("orders", (await new ConnectorCatalog(client).ListAsync())["archive"].Settings["topics"]);
-        using var patience = new CancellationTokenSource(Cluster.Patience);
+        using var timeout = new CancellationTokenSource(Cluster.TimeLimit);
         await using var consumer = client.CreateConsumer(new ConsumerOptions<string, string>());
         consumer.Assign([new TopicPartitionStart(new TopicPartition(Reminders, 0), Start.Earliest)]);
-        Assert.Equal("pay", (await consumer.FirstAsync(patience.Token)).Value);
+        Assert.Equal("pay", (await consumer.FirstAsync(timeout.Token)).Value);
     }
 
     private static async Task PayAsync(BrokerClient client, string value, bool isCommitted)

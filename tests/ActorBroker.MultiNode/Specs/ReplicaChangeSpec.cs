@@ -14,12 +14,12 @@ public sealed class ReplicaChangeSpec(ITestOutputHelper output)
     private const int Long = 500;
 
     [Fact]
-    public Task Nothing_acknowledged_is_lost_when_replicas_come_go_and_do_not_hear_each_other() => Cluster.RunAsync(4, output, async cluster =>
+    public Task No_acknowledged_record_is_lost_when_replicas_are_added_removed_or_cut_off() => Cluster.RunAsync(4, output, async cluster =>
     {
         await cluster.StartAsync(1, 2, 3);
         await cluster.AwaitVotersAsync(1, 2, 3);
         await using var load = await ReplicatedLoad.StartAsync(cluster, output, replicas: 1);
-        await load.GoThroughAsync("one replica becomes three", async () =>
+        await load.RunFaultAsync("one replica becomes three", async () =>
         {
             using var admin = cluster[1].Admin();
             await admin.ReplicatePartitionsAsync([.. PartitionsOf("orders"), .. PartitionsOf("payments")], 3);
@@ -30,7 +30,7 @@ public sealed class ReplicaChangeSpec(ITestOutputHelper output)
         var follower = leader % 3 + 1;
         foreach (var direction in (FaultDirection[])[FaultDirection.Send, FaultDirection.Receive])
         {
-            await load.GoThroughAsync($"what node {leader} and node {follower} say is lost one way, {direction}", async () =>
+            await load.RunFaultAsync($"what node {leader} and node {follower} say is lost one way, {direction}", async () =>
             {
                 cluster.SetFault(leader, follower, LinkFault.Blackhole, direction);
                 await load.AdvanceAsync(Long);
@@ -38,21 +38,21 @@ public sealed class ReplicaChangeSpec(ITestOutputHelper output)
             });
         }
 
-        await load.GoThroughAsync($"node {leader} is cut off from the others, but not from clients", async () =>
+        await load.RunFaultAsync($"node {leader} is cut off from the others, but not from clients", async () =>
         {
             cluster.CutOff(leader);
             await load.AdvanceAsync(Long);
             cluster.Rejoin(leader);
         });
 
-        await load.GoThroughAsync($"node {leader} is gone for good, and node 4 comes in its place", async () =>
+        await load.RunFaultAsync($"node {leader} is gone for good, and node 4 comes in its place", async () =>
         {
             await cluster.Kill9Async(leader);
             await cluster.StartAsync(4);
             await cluster.AwaitImagesAsync(image => ReplicatedLoad.IsReplicated(image, 3, lost: leader), "all replicas have left it");
         });
         await load.VerifyAsync();
-    }, "broker.cluster.replace-delay = 2s\n" + Cluster.NobodyIsExpelled);
+    }, "broker.cluster.replace-delay = 2s\n" + Cluster.NoDowning);
 
     private static IEnumerable<TopicPartition> PartitionsOf(string topic) => Enumerable.Range(0, ReplicatedLoad.Partitions).Select(partition => new TopicPartition(topic, partition));
 

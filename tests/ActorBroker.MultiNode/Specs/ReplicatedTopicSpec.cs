@@ -13,30 +13,30 @@ namespace ActorBroker.MultiNode.Specs;
 public sealed class ReplicatedTopicSpec(ITestOutputHelper output)
 {
     [Fact]
-    public Task Nothing_acknowledged_is_lost_whatever_becomes_of_the_nodes() => Cluster.RunAsync(3, output, async cluster =>
+    public Task No_acknowledged_record_is_lost_when_nodes_fail() => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);
         await using var load = await ReplicatedLoad.StartAsync(cluster, output, replicas: 3);
         foreach (var node in cluster.Nodes)
         {
-            await load.GoThroughAsync($"node {node.Id} is stopped in good order", () => cluster.StopAsync(node.Id));
-            await load.GoThroughAsync($"node {node.Id} is started again", () => StartAsync(cluster, node.Id));
+            await load.RunFaultAsync($"node {node.Id} is stopped in good order", () => cluster.StopAsync(node.Id));
+            await load.RunFaultAsync($"node {node.Id} is started again", () => StartAsync(cluster, node.Id));
         }
 
         var lost = await LeaderAsync(cluster);
-        await load.GoThroughAsync($"node {lost} is killed and loses its disk", () => cluster.Kill9Async(lost));
+        await load.RunFaultAsync($"node {lost} is killed and loses its disk", () => cluster.Kill9Async(lost));
         Directory.Delete(cluster[lost].DataFolder, recursive: true);
-        await load.GoThroughAsync($"node {lost} gets everything anew", () => StartAsync(cluster, lost));
+        await load.RunFaultAsync($"node {lost} gets everything anew", () => StartAsync(cluster, lost));
         await load.AwaitCopiesAsync(cluster[lost]);    // until then its vote does not count without the other replicas
 
         var killed = await LeaderAsync(cluster, except: lost);
-        await load.GoThroughAsync($"node {killed} is killed, and node {lost} has to vote", () => cluster.Kill9Async(killed));
-        await load.GoThroughAsync($"node {killed} is started again", () => StartAsync(cluster, killed));
+        await load.RunFaultAsync($"node {killed} is killed, and node {lost} has to vote", () => cluster.Kill9Async(killed));
+        await load.RunFaultAsync($"node {killed} is started again", () => StartAsync(cluster, killed));
 
-        await load.GoThroughAsync("a leader stands still until it is expelled", () => PauseLeaderAsync(cluster));
+        await load.RunFaultAsync("a leader stands still until it is expelled", () => PauseLeaderAsync(cluster));
 
-        await load.GoThroughAsync("all nodes are killed at once and started again", () => KillAllAsync(cluster), gapMax: Cluster.Patience);
+        await load.RunFaultAsync("all nodes are killed at once and started again", () => KillAllAsync(cluster), gapMax: Cluster.TimeLimit);
         await load.VerifyAsync();
     });
 

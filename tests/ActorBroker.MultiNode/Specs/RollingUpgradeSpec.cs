@@ -40,9 +40,9 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output)
             foreach (var node in cluster.Nodes)
             {
                 await CommitAsync(node, node.Id);
-                await load.GoThroughAsync($"node {node.Id} is stopped", () => cluster.StopAsync(node.Id));
+                await load.RunFaultAsync($"node {node.Id} is stopped", () => cluster.StopAsync(node.Id));
                 node.NodeProgram = null;
-                await load.GoThroughAsync($"node {node.Id} is started in this version", async () =>
+                await load.RunFaultAsync($"node {node.Id} is started in this version", async () =>
                 {
                     await cluster.StartAsync(node.Id);
                     await load.AwaitInSyncAsync(3);
@@ -68,7 +68,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output)
 
         Assert.Equal(before, await EndAsync());
 
-        async Task<Offset> EndAsync() => (await admin.OffsetsAsync([Read], OffsetSpec.Latest, Cluster.Patience))[Read].Offset;
+        async Task<Offset> EndAsync() => (await admin.OffsetsAsync([Read], OffsetSpec.Latest, Cluster.TimeLimit))[Read].Offset;
     }
 
     private static async Task<bool> HasThreeVotersAsync(ClusterNode node)
@@ -80,7 +80,7 @@ public sealed class RollingUpgradeSpec(ITestOutputHelper output)
     private static async Task CreateTopicAsync(ClusterNode node, string name)
     {
         using var admin = node.Admin();
-        await admin.CreateTopicAsync(new NewTopic(name, ReplicatedLoad.Partitions, ReplicationFactor: 3), timeout: Cluster.Patience);
+        await admin.CreateTopicAsync(new NewTopic(name, ReplicatedLoad.Partitions, ReplicationFactor: 3), timeout: Cluster.TimeLimit);
     }
 
     private static async Task CommitAsync(ClusterNode node, int offset)

@@ -12,7 +12,7 @@ public sealed class ScaleSpec(ITestOutputHelper output)
     private const int Partitions = 12;
 
     [Fact]
-    public Task Partitions_go_where_nodes_come_and_away_where_they_go() => Cluster.RunAsync(5, output, async cluster =>
+    public Task Partitions_are_rebalanced_when_nodes_join_and_leave() => Cluster.RunAsync(5, output, async cluster =>
     {
         await cluster.StartAsync(1);
         await cluster[1].CreateTopicAsync("orders", Partitions);

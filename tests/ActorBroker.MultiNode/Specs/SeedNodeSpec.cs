@@ -53,7 +53,7 @@ public sealed class SeedNodeSpec(ITestOutputHelper output)
 
     /// <summary>Akka lets only the first seed begin a cluster.</summary>
     [Fact]
-    public Task After_all_were_killed_two_of_three_go_on_without_the_first_seed() => Cluster.RunAsync(3, output, async cluster =>
+    public Task After_all_were_killed_two_of_three_restart_without_the_first_seed() => Cluster.RunAsync(3, output, async cluster =>
     {
         await cluster.StartAsync();
         await cluster.AwaitVotersAsync(1, 2, 3);

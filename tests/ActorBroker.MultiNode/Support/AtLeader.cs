@@ -14,9 +14,9 @@ internal static class AtLeader
         var offset = -1L;
         await AskAsync(cluster, topic, partition, async client =>
         {
-            var answer = await client.ProduceBatchAsync(topic, partition, KafkaRequests.Batch(value));
-            offset = answer.BaseOffset;
-            return (ErrorCode)answer.ErrorCode;
+            var response = await client.ProduceBatchAsync(topic, partition, KafkaRequests.Batch(value));
+            offset = response.BaseOffset;
+            return (ErrorCode)response.ErrorCode;
         });
         return offset;
     }
@@ -27,8 +27,8 @@ internal static class AtLeader
         IReadOnlyList<string> values = [];
         await AskAsync(cluster, topic, partition, async client =>
         {
-            var answer = await client.AskAsync<FetchResponse>(KafkaRequests.Fetch(topic, partition, 0), 11);
-            var error = (ErrorCode)answer.Responses[0].Partitions[0].ErrorCode;
+            var response = await client.AskAsync<FetchResponse>(KafkaRequests.Fetch(topic, partition, 0), 11);
+            var error = (ErrorCode)response.Responses[0].Partitions[0].ErrorCode;
             if (error == ErrorCode.None) values = await client.ConsumeAsync(topic, partition);
             return error;
         });
@@ -49,7 +49,7 @@ internal static class AtLeader
                 return error;
             });
         }
-        while (!isDone && Stopwatch.GetElapsedTime(began) < Cluster.Patience && await pause.WaitForNextTickAsync());
+        while (!isDone && Stopwatch.GetElapsedTime(began) < Cluster.TimeLimit && await pause.WaitForNextTickAsync());
 
         await leader.CloseAsync();
         Assert.True(isDone, $"no leader of {topic}-{partition} has answered: {leader.Failures}");

@@ -59,7 +59,7 @@ internal sealed class ClientLoad : IAsyncDisposable
         var sent = Volatile.Read(ref _sent);
         var began = Stopwatch.GetTimestamp();
         using var timer = new PeriodicTimer(Poll);
-        while (_lanes.Any(lane => lane.Read < sent) && Stopwatch.GetElapsedTime(began) < Cluster.Patience && !_consuming.IsCompleted)
+        while (_lanes.Any(lane => lane.Read < sent) && Stopwatch.GetElapsedTime(began) < Cluster.TimeLimit && !_consuming.IsCompleted)
         {
             await timer.WaitForNextTickAsync();
         }
@@ -72,7 +72,7 @@ internal sealed class ClientLoad : IAsyncDisposable
     {
         await _stop.CancelAsync();
         await _producing;
-        Assert.Equal(0, _producer.Flush(Cluster.Patience));
+        Assert.Equal(0, _producer.Flush(Cluster.TimeLimit));
         await ReadAsync();
         await _stopReading.CancelAsync();
         await _consuming;

@@ -62,8 +62,8 @@ internal sealed class ClusterNode
     /// <summary>The path of a node program (.dll) of any version to run from the next start on, or null for <see cref="BrokerRole"/>. A node program serves clients but runs no commands.</summary>
     public string? NodeProgram
     {
-        get => Process.Understudy?[0];
-        set => Process.Understudy = value is null ? null : [value, "--config", _configFile];
+        get => Process.ProgramOverride?[0];
+        set => Process.ProgramOverride = value is null ? null : [value, "--config", _configFile];
     }
 
     /// <summary>The Akka addresses of its seed nodes, or null for all nodes of the cluster.</summary>
@@ -160,7 +160,7 @@ internal sealed class ClusterNode
     }
 
     /// <summary>How often the node has started in this process: once, plus once for each time it was downed.</summary>
-    public Task<int> LivesAsync() => RunAsync<int>(BrokerRole.Lives);
+    public Task<int> StartCountAsync() => RunAsync<int>(BrokerRole.StartCount);
 
     /// <summary>Sets the node's wall clock offset. Requires a cluster with stepped clocks.</summary>
     public Task StepClockAsync(TimeSpan step) => RunAsync<TimeSpan>(BrokerRole.StepClock, step);
@@ -169,9 +169,9 @@ internal sealed class ClusterNode
     /// <returns>Null, or the reason why the topic is not ready.</returns>
     public async Task<string?> TryCreateTopicAsync(string name, int partitions = 1, int replicas = 1, TimeSpan? timeout = null)
     {
-        var patience = timeout ?? Cluster.Patience;
-        var topic = new Roles.NewTopic(name, partitions, replicas, (int)patience.TotalMilliseconds);
-        var outcome = await RunAsync<string>(BrokerRole.CreateTopic, topic, patience + TimeSpan.FromSeconds(10));
+        var timeLimit = timeout ?? Cluster.TimeLimit;
+        var topic = new Roles.NewTopic(name, partitions, replicas, (int)timeLimit.TotalMilliseconds);
+        var outcome = await RunAsync<string>(BrokerRole.CreateTopic, topic, timeLimit + TimeSpan.FromSeconds(10));
         return outcome == BrokerRole.TopicIsReady ? null : outcome;
     }
 

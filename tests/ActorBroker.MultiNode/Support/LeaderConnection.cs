@@ -8,7 +8,7 @@ namespace ActorBroker.MultiNode.Support;
 /// <summary>A connection to a partition's leader. When it ends or the leader changes, the new leader is looked up on any node, as a Kafka client does.</summary>
 internal sealed class LeaderConnection(Cluster cluster, string topic, int partition)
 {
-    public static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan ResponseWithin = TimeSpan.FromSeconds(2);
 
     private readonly SortedDictionary<string, int> _failures = new(StringComparer.Ordinal);
     private KafkaClient? _client;
@@ -49,7 +49,7 @@ internal sealed class LeaderConnection(Cluster cluster, string topic, int partit
     {
         var node = cluster.Nodes[_asked++ % cluster.Nodes.Count];
         await using var client = await node.ConnectAsync();
-        var metadata = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = topic }] }, 9).WaitAsync(AnswerWithin);
+        var metadata = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = topic }] }, 9).WaitAsync(ResponseWithin);
         var leader = metadata.Topics[0].Partitions.FirstOrDefault(one => one.PartitionIndex == partition)?.LeaderId ?? -1;
         if (metadata.Brokers.FirstOrDefault(broker => broker.NodeId == leader) is not { } broker)
         {

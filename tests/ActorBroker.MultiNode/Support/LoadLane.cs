@@ -64,13 +64,13 @@ internal sealed class LoadLane(Cluster cluster, string topic, int partition)
     private async Task<ErrorCode> ProduceAsync(KafkaClient client)
     {
         _attempts[_acknowledged] = _attempts.GetValueOrDefault(_acknowledged) + 1;
-        var answer = await client.ProduceBatchAsync(topic, partition, KafkaRequests.Batch(Value(_acknowledged))).WaitAsync(LeaderConnection.AnswerWithin);
-        if ((ErrorCode)answer.ErrorCode == ErrorCode.None)
+        var response = await client.ProduceBatchAsync(topic, partition, KafkaRequests.Batch(Value(_acknowledged))).WaitAsync(LeaderConnection.ResponseWithin);
+        if ((ErrorCode)response.ErrorCode == ErrorCode.None)
         {
-            OnAcknowledged(answer.BaseOffset);
+            OnAcknowledged(response.BaseOffset);
         }
 
-        return (ErrorCode)answer.ErrorCode;
+        return (ErrorCode)response.ErrorCode;
     }
 
     private void OnAcknowledged(long offset)

@@ -36,7 +36,7 @@ internal sealed class ProduceLoad : IAsyncDisposable
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         while (Enumerable.Range(0, goals.Length).Where(i => _lanes[i].Acknowledged < goals[i] || _readers[i].Read < goals[i]).ToArray() is { Length: > 0 } waiting)
         {
-            if (Stopwatch.GetElapsedTime(began) > Cluster.Patience)
+            if (Stopwatch.GetElapsedTime(began) > Cluster.TimeLimit)
             {
                 Assert.Fail($"it does not go on: {string.Join("; ", waiting.Select(i => $"{_lanes[i]}; {_readers[i]}"))}");
             }

@@ -38,11 +38,11 @@ internal sealed class ReadLane(Cluster cluster, string topic, int partition) : I
     public async Task ReadToEndAsync()
     {
         _isAtEnd = false;
-        using var patience = new CancellationTokenSource(Cluster.Patience);
+        using var timeout = new CancellationTokenSource(Cluster.TimeLimit);
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(5));
         while (!_isAtEnd)
         {
-            await timer.WaitForNextTickAsync(patience.Token);
+            await timer.WaitForNextTickAsync(timeout.Token);
             await _leader.TryAsync(client => FetchAsync(client, waitMs: 0));
             Assert.False(_isLost, $"{this}: this is no offset of it, says its leader");
         }
@@ -54,12 +54,12 @@ internal sealed class ReadLane(Cluster cluster, string topic, int partition) : I
 
     private async Task<ErrorCode> FetchAsync(KafkaClient client, int waitMs)
     {
-        var response = await client.AskAsync<FetchResponse>(KafkaRequests.Fetch(topic, partition, _next, waitMs), 11).WaitAsync(LeaderConnection.AnswerWithin);
-        var answer = response.Responses[0].Partitions[0];
-        var error = (ErrorCode)answer.ErrorCode;
+        var response = await client.AskAsync<FetchResponse>(KafkaRequests.Fetch(topic, partition, _next, waitMs), 11).WaitAsync(LeaderConnection.ResponseWithin);
+        var reply = response.Responses[0].Partitions[0];
+        var error = (ErrorCode)reply.ErrorCode;
         _isLost |= error == ErrorCode.OffsetOutOfRange;    // a consumer would reset its offset now, and skip or repeat records
-        _isAtEnd = error == ErrorCode.None && answer.Records is not { Length: > 0 };
-        if (answer.Records is { Length: > 0 } records)
+        _isAtEnd = error == ErrorCode.None && reply.Records is not { Length: > 0 };
+        if (reply.Records is { Length: > 0 } records)
         {
             Take(records.Span);
         }

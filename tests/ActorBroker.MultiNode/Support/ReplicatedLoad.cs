@@ -83,7 +83,7 @@ internal sealed class ReplicatedLoad : IAsyncDisposable
 
     /// <summary>Runs a fault, waits until all partitions acknowledge and serve records again, and reports the longest gap.</summary>
     /// <param name="gapMax">Null allows the time of a failover.</param>
-    public async Task GoThroughAsync(string what, Func<Task> happening, TimeSpan? gapMax = null)
+    public async Task RunFaultAsync(string what, Func<Task> happening, TimeSpan? gapMax = null)
     {
         _orders.ForgetGaps();
         _payments.ForgetGaps();

@@ -10,7 +10,7 @@ namespace ActorBroker.Node.Tests.Compatibility;
 /// <summary>The tool's commands, flags and <c>--json</c> fields, as lines of the released surface.</summary>
 internal static class CliSurface
 {
-    private const string FieldName = $"""(?<=\[")\w+(?="\] = )|(?<={nameof(Figure)}\(")\w+|(?<=Write\w+\(")\w+(?="u8)""";
+    private const string FieldName = $"""(?<=\[")\w+(?="\] = )|(?<={nameof(Measurement)}\(")\w+|(?<=Write\w+\(")\w+(?="u8)""";
 
     /// <summary>Run in this order against a new node: each command, and its arguments.</summary>
     private static readonly (string Command, string Arguments)[] Session =

@@ -9,14 +9,14 @@ namespace ActorBroker.Node.Tests.Compatibility;
 /// <summary>Programs that were written for commit 2652e0e, with its Akka contact points. The files in FirstRelease must not change.</summary>
 public sealed class FirstReleaseClientTests
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
 
     [Fact]
     public async Task The_README_program_writes_and_reads()
     {
         await using var node = await BrokerNode.StartAsync();
 
-        var line = await ReadmeSnippet.RunAsync(Address.Parse(node.AkkaAddress).Port!.Value).WaitAsync(Patience);
+        var line = await ReadmeSnippet.RunAsync(Address.Parse(node.AkkaAddress).Port!.Value).WaitAsync(TimeLimit);
 
         Assert.Equal("orders-0 @ 0: alice = three apples", line);
     }
@@ -30,7 +30,7 @@ public sealed class FirstReleaseClientTests
         await using var node = await BrokerNode.StartAsync();
         await using var program = Start(sample, node);
 
-        Assert.Equal(0, await program.ExitAsync(Patience));
+        Assert.Equal(0, await program.ExitAsync(TimeLimit));
         Assert.Contains(lastLine, program.Output, StringComparison.Ordinal);
     }
 
@@ -43,13 +43,13 @@ public sealed class FirstReleaseClientTests
         await using var first = await BrokerNode.StartAsync(options);
         await using var program = Start("survivor", first);
         int Reports() => program.Output.Split(" processed, ").Length - 1;
-        await Eventually.TrueAsync(() => Reports() > 0, Patience);
+        await Eventually.TrueAsync(() => Reports() > 0, TimeLimit);
 
         await first.StopAsync();
         var before = Reports();
         await using var second = await BrokerNode.StartAsync(options);
 
-        await Eventually.TrueAsync(() => Reports() > before + 1, Patience * 2);
+        await Eventually.TrueAsync(() => Reports() > before + 1, TimeLimit * 2);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class FirstReleaseClientTests
             actorbroker.client { contact-points = ["{{address}}"], connect-timeout = 100ms, request-timeout = 1s, first-contact-timeout = 0s }
             """);
 
-        var failure = await Assert.ThrowsAnyAsync<BrokerException>(() => BrokerClient.Get(system).Admin.ListTopicsAsync(timeout: Patience));
+        var failure = await Assert.ThrowsAnyAsync<BrokerException>(() => BrokerClient.Get(system).Admin.ListTopicsAsync(timeout: TimeLimit));
 
         Assert.Contains(address, failure.Message, StringComparison.Ordinal);
         Assert.Contains("no node answers at this Akka address", failure.Message, StringComparison.Ordinal);

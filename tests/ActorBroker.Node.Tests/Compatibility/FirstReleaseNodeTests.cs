@@ -57,8 +57,8 @@ public sealed class FirstReleaseNodeTests : IDisposable
         var ready = await node.ReadyAsync();
 
         Assert.Contains("orders", (await CliRun.OfAsync("topics", "list", "-b", ready["kafka"])).Ok().Output, StringComparison.Ordinal);
-        await node.SaidAsync("Setting broker.sessions.sessions-max has no effect any more: use broker.kafka.connections-max instead");
-        await node.SaidAsync($"holds no data of node 1, but {Data} does: the node serves that folder");
+        await node.AwaitLineAsync("Setting broker.sessions.sessions-max has no effect any more: use broker.kafka.connections-max instead");
+        await node.AwaitLineAsync($"holds no data of node 1, but {Data} does: the node serves that folder");
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class FirstReleaseNodeTests : IDisposable
         await peer.GetStream().WriteAsync(Convert.FromHexString(RecordedFrames.HandshakeRequest));
         await peer.GetStream().ReadExactlyAsync(new byte[4]);
         await peer.GetStream().WriteAsync(Convert.FromHexString(RecordedFrames.Join));
-        await node.SaidAsync("stop all nodes once");
+        await node.AwaitLineAsync("stop all nodes once");
         node.Signal("TERM");
         await node.EndAsync();
 

@@ -35,7 +35,7 @@ public sealed class MutationTests(ITestOutputHelper output)
     [InlineData("changes-before-a-commit", "ChangesTooEarly", "leader completeness")]
     [InlineData("figure-8", "CommitsOldEpochs", "leader completeness")]
     [InlineData("transfer", "TransfersEarly", "commits")]
-    public void A_transcript_shows_what_its_rule_is_for(string name, string mutation, string broken)
+    public void Transcript_fails_without_the_rule_that_it_demonstrates(string name, string mutation, string broken)
     {
         Assert.Equal(TranscriptTests.PlayFile(name, HarnessFault.None), Play(name, "Nothing"));
         Assert.Matches($"(?m)^broken: .*{broken}", Play(name, mutation));

@@ -4,22 +4,22 @@ namespace ActorBroker.Raft.Tests.Simulation;
 internal sealed class Chaos(ChaosWorld world)
 {
     private readonly int _proposalsEvery = world.Random.Next(3) == 0 ? world.Random.Next(300, 5000) : world.Random.Next(10, 300);
-    private readonly int _troubleEvery = world.Random.Next(50, 1500);
+    private readonly int _faultsEvery = world.Random.Next(50, 1500);
     private readonly bool _changesMembers = world.Random.Next(2) == 0;
     private readonly bool _deletes = world.Random.Next(2) == 0;
     private readonly bool _crashes = world.Random.Next(4) > 0;
     private bool _losesDisk = world.Random.Next(4) == 0;
     private readonly bool _cuts = world.Random.Next(4) > 0;
-    private readonly int _powerCutsEvery = world.More.Next(3, 30);
-    private readonly bool _closes = world.More.Next(2) == 0;
-    private readonly int _forgetsEvery = world.Forgetting.Next(3) == 0 ? world.Forgetting.Next(3, 50) : int.MaxValue;
+    private readonly int _powerCutsEvery = world.ExtraRandom.Next(3, 30);
+    private readonly bool _closes = world.ExtraRandom.Next(2) == 0;
+    private readonly int _forgetsEvery = world.AmnesiaRandom.Next(3) == 0 ? world.AmnesiaRandom.Next(3, 50) : int.MaxValue;
 
     private Random Random => world.Random;
 
     public void Begin()
     {
         Repeat(_proposalsEvery, Propose);
-        Repeat(_troubleEvery, MakeTrouble);
+        Repeat(_faultsEvery, InjectFault);
     }
 
     private void Repeat(int every, Action action) => world.At(world.Now + Random.Next(1, 2 * every), () =>
@@ -39,7 +39,7 @@ internal sealed class Chaos(ChaosWorld world)
         }
     }
 
-    private void MakeTrouble()
+    private void InjectFault()
     {
         switch (Random.Next(10))
         {
@@ -78,18 +78,18 @@ internal sealed class Chaos(ChaosWorld world)
             world.LoseDisk(Any());
         }
 
-        if (_closes && world.More.Next(4) == 0 && Pick(node => node.Leads && node.Core.Membership.Membership.Voters.Length == 1) is { } alone)
+        if (_closes && world.ExtraRandom.Next(4) == 0 && Pick(node => node.Leads && node.Core.Membership.Membership.Voters.Length == 1) is { } alone)
         {
-            alone.Close(storesState: world.More.Next(2) == 0);
+            alone.Close(storesState: world.ExtraRandom.Next(2) == 0);
             StartLater(alone, 500);
         }
 
-        if (world.AcknowledgesUnflushed && world.More.Next(_powerCutsEvery) == 0)
+        if (world.AcknowledgesUnflushed && world.ExtraRandom.Next(_powerCutsEvery) == 0)
         {
             CutPower();
         }
 
-        if (!_changesMembers && !_losesDisk && !_deletes && world.Forgetting.Next(_forgetsEvery) == 0 && Pick(node => node.KnownMembership.IsVoter(node.Id), world.Forgetting) is { } forgetful)
+        if (!_changesMembers && !_losesDisk && !_deletes && world.AmnesiaRandom.Next(_forgetsEvery) == 0 && Pick(node => node.KnownMembership.IsVoter(node.Id), world.AmnesiaRandom) is { } forgetful)
         {
             forgetful.ForgetAll(checked((int)world.Now));
             StartLater(forgetful, 500);
@@ -121,11 +121,11 @@ internal sealed class Chaos(ChaosWorld world)
     /// <summary>Cuts the power of one, several or all machines, whether or not their nodes are running.</summary>
     private void CutPower()
     {
-        var (kind, one) = (world.More.Next(4), Any());
-        foreach (var node in world.Nodes.Where(node => !node.IsLost && (kind == 0 || (kind == 1 ? world.More.Next(2) == 0 : node == one))))
+        var (kind, one) = (world.ExtraRandom.Next(4), Any());
+        foreach (var node in world.Nodes.Where(node => !node.IsLost && (kind == 0 || (kind == 1 ? world.ExtraRandom.Next(2) == 0 : node == one))))
         {
-            node.LosePower(world.More.NextInt64(node.Log.SafeEnd, node.Log.End + 1));
-            StartLater(node, world.More.Next(3) == 0 ? 5000 : 300);
+            node.LosePower(world.ExtraRandom.NextInt64(node.Log.SafeEnd, node.Log.End + 1));
+            StartLater(node, world.ExtraRandom.Next(3) == 0 ? 5000 : 300);
         }
     }
 
@@ -197,9 +197,9 @@ internal sealed class Chaos(ChaosWorld world)
         }
 
         var replica = Any().Id;
-        var isOdd = Random.Next(8) == 0;
+        var isArbitrary = Random.Next(8) == 0;
         return new MembershipChange(
-            isOdd ? (ChangeKind)Random.Next(4)
+            isArbitrary ? (ChangeKind)Random.Next(4)
                 : membership.IsLearner(replica) ? (Random.Next(4) == 0 ? ChangeKind.Remove : ChangeKind.Promote)
                 : !membership.IsVoter(replica) ? ChangeKind.AddLearner
                 : Random.Next(2) == 0 ? ChangeKind.Remove : ChangeKind.Demote,
@@ -208,9 +208,9 @@ internal sealed class Chaos(ChaosWorld world)
 
     private SimNode Any() => world.Nodes[Random.Next(world.Nodes.Count)];
 
-    private SimNode? Pick(Func<SimNode, bool> isFit, Random? random = null)
+    private SimNode? Pick(Func<SimNode, bool> isEligible, Random? random = null)
     {
-        var fit = world.Nodes.Where(isFit).ToArray();
-        return fit.Length == 0 ? null : fit[(random ?? Random).Next(fit.Length)];
+        var eligible = world.Nodes.Where(isEligible).ToArray();
+        return eligible.Length == 0 ? null : eligible[(random ?? Random).Next(eligible.Length)];
     }
 }

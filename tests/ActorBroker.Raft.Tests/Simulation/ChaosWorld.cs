@@ -15,12 +15,12 @@ internal sealed class ChaosWorld : World
 
     public ChaosWorld(int seed, HarnessFault harnessFault = HarnessFault.None, bool isTracing = false)
     {
-        (Random, More, Forgetting) = (new Random(seed), new Random(~seed), new Random(seed ^ 0x5555));
+        (Random, ExtraRandom, AmnesiaRandom) = (new Random(seed), new Random(~seed), new Random(seed ^ 0x5555));
         (HarnessFault, IsTracing) = (harnessFault, isTracing);
         Network = new Network(this)
         {
             Loss = Random.Next(3) == 0 ? 0 : Random.NextDouble() * 0.15,
-            Doubling = Random.Next(2) == 0 ? 0 : Random.NextDouble() * 0.1,
+            Duplication = Random.Next(2) == 0 ? 0 : Random.NextDouble() * 0.1,
             Slowness = Random.Next(2) == 0 ? 0 : Random.NextDouble() * 0.05,
             DelayMax = Random.Next(5, 150),
         };
@@ -35,18 +35,18 @@ internal sealed class ChaosWorld : World
         };
         var voters = Enumerable.Range(1, Random.Next(1, 6)).Select(node => new ReplicaId(node)).ToArray();
         var learners = Enumerable.Range(voters.Length + 1, Random.Next(0, 3)).Select(node => new ReplicaId(node)).ToArray();
-        var strangers = Enumerable.Range(voters.Length + learners.Length + 1, Random.Next(0, 3)).Select(node => new ReplicaId(node));
+        var nonMembers = Enumerable.Range(voters.Length + learners.Length + 1, Random.Next(0, 3)).Select(node => new ReplicaId(node));
         var membership = new Membership(voters, learners);
-        Nodes = _nodes = [.. voters.Concat(learners).Concat(strangers).Select(id => new SimNode(this, id, membership))];
+        Nodes = _nodes = [.. voters.Concat(learners).Concat(nonMembers).Select(id => new SimNode(this, id, membership))];
         HasSteadyClocks = Random.Next(3) > 0;
-        if (More.Next(3) == 0)
+        if (ExtraRandom.Next(3) == 0)
         {
-            var appointed = HardState.Appointed(membership, epoch: 1, voters[More.Next(voters.Length)]);
+            var appointed = HardState.Appointed(membership, epoch: 1, voters[ExtraRandom.Next(voters.Length)]);
             _nodes.FindAll(node => membership.Contains(node.Id)).ForEach(node => node.Appoint(appointed));
         }
 
-        AcknowledgesUnflushed = More.Next(3) == 0;
-        Options = Options with { QuietTicks = More.Next(2) == 0 ? 0 : More.Next(1, 20) };
+        AcknowledgesUnflushed = ExtraRandom.Next(3) == 0;
+        Options = Options with { QuietTicks = ExtraRandom.Next(2) == 0 ? 0 : ExtraRandom.Next(1, 20) };
         Links = new Links(this);
         _chaos = new Chaos(this);
     }
@@ -54,10 +54,10 @@ internal sealed class ChaosWorld : World
     public override Random Random { get; }
 
     /// <summary>A second random source for optional features and faults, so that a run without them keeps its history.</summary>
-    public Random More { get; }
+    public Random ExtraRandom { get; }
 
     /// <summary>The random source for replicas that lose their log and state.</summary>
-    public Random Forgetting { get; }
+    public Random AmnesiaRandom { get; }
 
     public override bool FlushesAtOnce { get; }
 
@@ -93,7 +93,7 @@ internal sealed class ChaosWorld : World
     public override bool StoresControlInHardState(ReplicaId replica) =>
         Controls == ControlStorage.HardState || (Controls == ControlStorage.Upgrading && Steps > 700 * replica.Node);
 
-    public override Random ChanceOf(ReplicaId replica) => new(Random.Next());
+    public override Random RandomFor(ReplicaId replica) => new(Random.Next());
 
     public override void Send(RaftMessage message, SimEntry[] entries) => Network.Send(message, entries);
 
@@ -101,10 +101,10 @@ internal sealed class ChaosWorld : World
 
     public override void After(int moments, SimNode node, Action<SimNode> action)
     {
-        var life = node.Life;
+        var generation = node.Generation;
         At(Now + moments, () =>
         {
-            if (node.IsAlive && node.Life == life)
+            if (node.IsAlive && node.Generation == generation)
             {
                 action(node);
             }
@@ -161,14 +161,14 @@ internal sealed class ChaosWorld : World
         Recover();
         if (Options.QuietTicks > 0 && !Nodes.Any(node => node.IsLost && Leader!.Core.Membership.Membership.Contains(node.Id)))
         {
-            GoQuiet();
-            LoseQuietLeader();
+            AwaitQuiescence();
+            CrashQuiescedLeader();
             Recover();
         }
     }
 
     /// <summary>Checks that the idle group quiesces and then sends no messages.</summary>
-    private void GoQuiet()
+    private void AwaitQuiescence()
     {
         Pass(ticks: 40);    // until even the slowest earlier messages have arrived
         RunUntil(
@@ -179,12 +179,12 @@ internal sealed class ChaosWorld : World
         var sent = Counts.GetValueOrDefault(nameof(Raft.Send));
         Pass(ticks: 50);
         // A removed replica that is unaware of its removal keeps requesting pre-votes.
-        var isAsked = Nodes.Any(node => node.IsAlive && node.Core.Role == RaftRole.PreCandidate);
-        if (!isAsked && Counts.GetValueOrDefault(nameof(Raft.Send)) != sent) throw new PromiseBrokenException("a quiesced group sends");
+        var hasPreCandidate = Nodes.Any(node => node.IsAlive && node.Core.Role == RaftRole.PreCandidate);
+        if (!hasPreCandidate && Counts.GetValueOrDefault(nameof(Raft.Send)) != sent) throw new GuaranteeViolatedException("a quiesced group sends");
     }
 
     /// <summary>Crashes the quiesced leader. The others must notice, and elect a new one if they have a majority.</summary>
-    private void LoseQuietLeader()
+    private void CrashQuiescedLeader()
     {
         var (leader, voters) = (Leader!, Leader!.Core.Membership.Membership.Voters);
         leader.Crash();
@@ -239,7 +239,7 @@ internal sealed class ChaosWorld : World
         {
             if (Now > deadline)
             {
-                throw new PromiseBrokenException($"liveness: {failure} after {ticks} ticks without faults");
+                throw new GuaranteeViolatedException($"liveness: {failure} after {ticks} ticks without faults");
             }
 
             RunNext();
@@ -256,8 +256,8 @@ internal sealed class ChaosWorld : World
 
     private void RunNext()
     {
-        var isThere = _events.TryDequeue(out var action, out var priority);
-        if (!isThere) throw new InvalidOperationException("The event queue is empty.");
+        var hasEvent = _events.TryDequeue(out var action, out var priority);
+        if (!hasEvent) throw new InvalidOperationException("The event queue is empty.");
         Now = priority.At;
         action!();
     }

@@ -46,7 +46,7 @@ internal sealed class Checker
     public static void Truncated(SimNode node, long end) =>
         Require(end >= node.CommitSeen, node, $"truncates its log at {end}, committed to {node.CommitSeen}");
 
-    public void StartsOver(SimNode node, long start)
+    public void ResetsLog(SimNode node, long start)
     {
         Require(start <= CommittedEnd, node, $"starts over at {start}, committed to {CommittedEnd}");
         var holdsSame = node.Log.End >= start && node.Log.Start <= start && node.Log.ChainBefore(start) == CommittedChainBefore(start);
@@ -92,7 +92,7 @@ internal sealed class Checker
     }
 
     /// <summary>Allows the node to lead the same epoch again, because it resumes leading after a restart.</summary>
-    public void LeadsOn(SimNode node)
+    public void ResumesLeading(SimNode node)
     {
         if (_leaders.GetValueOrDefault(node.Core.Epoch) == node.Id)
         {
@@ -152,7 +152,7 @@ internal sealed class Checker
     {
         if (!holds)
         {
-            throw new PromiseBrokenException($"node {node.Id}: {what}");
+            throw new GuaranteeViolatedException($"node {node.Id}: {what}");
         }
     }
 
@@ -160,7 +160,7 @@ internal sealed class Checker
     {
         if (!holds)
         {
-            throw new PromiseBrokenException($"node {node.Id}: {what}");
+            throw new GuaranteeViolatedException($"node {node.Id}: {what}");
         }
     }
 }

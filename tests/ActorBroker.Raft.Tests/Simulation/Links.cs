@@ -9,7 +9,7 @@ internal sealed class Links(ChaosWorld world)
     private readonly Dictionary<(ReplicaId At, int Node), int> _known = [];
     private int _connections;
 
-    public void Begin() => LookLater();
+    public void Begin() => ScheduleCheck();
 
     /// <summary>Reports the lost peers to a replica that has just started.</summary>
     public void Introduce(SimNode at)
@@ -30,14 +30,14 @@ internal sealed class Links(ChaosWorld world)
         return connection == Connection(at.Id.Node, from);
     }
 
-    private void LookLater() => world.At(world.Now + world.More.Next(1, world.IsCalm ? 200 : 1000), () =>
+    private void ScheduleCheck() => world.At(world.Now + world.ExtraRandom.Next(1, world.IsCalm ? 200 : 1000), () =>
     {
         foreach (var at in world.Nodes.Where(node => node.IsAlive))
         {
-            foreach (var node in Others(at).Where(_ => world.IsCalm || world.More.Next(2) == 0)) Notice(at, node);
+            foreach (var node in Others(at).Where(_ => world.IsCalm || world.ExtraRandom.Next(2) == 0)) Notice(at, node);
         }
 
-        LookLater();
+        ScheduleCheck();
     });
 
     private void Notice(SimNode at, int node)
@@ -57,20 +57,20 @@ internal sealed class Links(ChaosWorld world)
     public int Connection(int a, int b)
     {
         var key = (Math.Min(a, b), Math.Max(a, b));
-        var lives = (LifeOf(key.Item1), LifeOf(key.Item2));
-        var isUp = lives.Item1 > 0 && lives.Item2 > 0 && !world.Network.IsCut(a, b);
-        if (!_links.TryGetValue(key, out var link) || isUp != link.Connection > 0 || link.Lives != lives)
+        var generations = (GenerationOf(key.Item1), GenerationOf(key.Item2));
+        var isUp = generations.Item1 > 0 && generations.Item2 > 0 && !world.Network.IsCut(a, b);
+        if (!_links.TryGetValue(key, out var link) || isUp != link.Connection > 0 || link.Generations != generations)
         {
-            _links[key] = link = new Link(isUp ? ++_connections : 0, lives);
+            _links[key] = link = new Link(isUp ? ++_connections : 0, generations);
         }
 
         return link.Connection;
     }
 
-    private long LifeOf(int node) =>
-        world.Nodes.FirstOrDefault(other => other.Id.Node == node && other.IsAlive) is { } alive ? ((long)alive.Id.Incarnation << 32) + alive.Life : 0;
+    private long GenerationOf(int node) =>
+        world.Nodes.FirstOrDefault(other => other.Id.Node == node && other.IsAlive) is { } alive ? ((long)alive.Id.Incarnation << 32) + alive.Generation : 0;
 
     private IEnumerable<int> Others(SimNode at) => world.Nodes.Select(node => node.Id.Node).Distinct().Where(node => node != at.Id.Node);
 
-    private readonly record struct Link(int Connection, (long A, long B) Lives);
+    private readonly record struct Link(int Connection, (long A, long B) Generations);
 }

@@ -7,7 +7,7 @@ internal sealed class Network(ChaosWorld world)
 
     public double Loss { get; set; }
 
-    public double Doubling { get; set; }
+    public double Duplication { get; set; }
 
     public double Slowness { get; set; }
 
@@ -24,13 +24,13 @@ internal sealed class Network(ChaosWorld world)
     public void BecomeReliable()
     {
         Heal();
-        (Loss, Doubling, Slowness, DelayMax) = (0, 0, 0, 40);
+        (Loss, Duplication, Slowness, DelayMax) = (0, 0, 0, 40);
     }
 
     public void Send(RaftMessage message, SimEntry[] entries)
     {
         Deliver(message, entries);
-        if (world.Random.NextDouble() < Doubling)
+        if (world.Random.NextDouble() < Duplication)
         {
             Deliver(message, entries);
         }

@@ -28,9 +28,9 @@ namespace ActorBroker.Raft.Tests.Simulation;
 /// </remarks>
 internal sealed class ScriptWorld : World
 {
-    private readonly List<(RaftMessage Message, SimEntry[] Entries)> _onTheWay = [];
+    private readonly List<(RaftMessage Message, SimEntry[] Entries)> _inFlight = [];
     private readonly HashSet<(int From, int To)> _cut = [];
-    private readonly List<(SimNode Node, int Life, Action<SimNode> Action)> _later = [];
+    private readonly List<(SimNode Node, int Generation, Action<SimNode> Action)> _later = [];
     private readonly List<string> _lines = [];
     private readonly Dictionary<int, (int[] Epochs, long Commit)> _presets = [];
     private Membership? _membership;
@@ -67,17 +67,17 @@ internal sealed class ScriptWorld : World
 
     public override bool DiesNow() => false;
 
-    public override Random ChanceOf(ReplicaId replica) => new LongestWait();
+    public override Random RandomFor(ReplicaId replica) => new LongestTimeout();
 
     public override void Send(RaftMessage message, SimEntry[] entries)
     {
         if (!_cut.Contains((message.From.Node, message.To.Node)))
         {
-            _onTheWay.Add((message, entries));
+            _inFlight.Add((message, entries));
         }
     }
 
-    public override void After(int moments, SimNode node, Action<SimNode> action) => _later.Add((node, node.Life, action));
+    public override void After(int moments, SimNode node, Action<SimNode> action) => _later.Add((node, node.Generation, action));
 
     /// <summary>Executes one line.</summary>
     /// <returns>The trace of its effects.</returns>
@@ -86,9 +86,9 @@ internal sealed class ScriptWorld : World
         _lines.Clear();
         try
         {
-            Carry(line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+            Execute(line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
         }
-        catch (PromiseBrokenException broken)
+        catch (GuaranteeViolatedException broken)
         {
             IsBroken = true;
             _lines.Add("broken: " + broken.Message);
@@ -99,7 +99,7 @@ internal sealed class ScriptWorld : World
 
     protected override void Note(string line) => _lines.Add(line);
 
-    private void Carry(string[] words)
+    private void Execute(string[] words)
     {
         switch (words[0])
         {
@@ -153,7 +153,7 @@ internal sealed class ScriptWorld : World
             case "auto": _isManual = false; break;
             case "deliver" when words.Length == 1: DeliverAll(_ => true); break;
             case "deliver": DeliverOne(words[1]); break;
-            case "lose": _onTheWay.Clear(); break;
+            case "lose": _inFlight.Clear(); break;
             case "show": Show(); break;
             default: throw new ArgumentException($"unknown command: {words[0]}");
         }
@@ -168,7 +168,7 @@ internal sealed class ScriptWorld : World
 
     private void StartAll()
     {
-        foreach (var node in _nodes.Where(node => node.Life == 0))
+        foreach (var node in _nodes.Where(node => node.Generation == 0))
         {
             node.Start();
         }
@@ -199,19 +199,19 @@ internal sealed class ScriptWorld : World
         }
     }
 
-    private void DeliverAll(Func<RaftMessage, bool> isMeant)
+    private void DeliverAll(Func<RaftMessage, bool> isSelected)
     {
         for (var left = 10_000; left > 0; left--)
         {
-            if (_onTheWay.FindIndex(item => isMeant(item.Message)) is var index and >= 0)
+            if (_inFlight.FindIndex(item => isSelected(item.Message)) is var index and >= 0)
             {
                 Deliver(index);
             }
             else if (_later.Count > 0)
             {
-                var (node, life, action) = _later[0];
+                var (node, generation, action) = _later[0];
                 _later.RemoveAt(0);
-                if (node.IsAlive && node.Life == life) action(node);
+                if (node.IsAlive && node.Generation == generation) action(node);
             }
             else
             {
@@ -219,27 +219,27 @@ internal sealed class ScriptWorld : World
             }
         }
 
-        throw new PromiseBrokenException("the replicas never stop sending messages");
+        throw new GuaranteeViolatedException("the replicas never stop sending messages");
     }
 
     private void DeliverOne(string link)
     {
         var ends = link.Split('>').Select(Number).ToArray();
-        var index = _onTheWay.FindIndex(item => item.Message.From.Node == ends[0] && item.Message.To.Node == ends[1]);
+        var index = _inFlight.FindIndex(item => item.Message.From.Node == ends[0] && item.Message.To.Node == ends[1]);
         if (index < 0)
         {
             _lines.Add("nothing on the way");
             return;
         }
 
-        _lines.Add(MessageText.Of(_onTheWay[index].Message));
+        _lines.Add(MessageText.Of(_inFlight[index].Message));
         Deliver(index);
     }
 
     private void Deliver(int index)
     {
-        var (message, entries) = _onTheWay[index];
-        _onTheWay.RemoveAt(index);
+        var (message, entries) = _inFlight[index];
+        _inFlight.RemoveAt(index);
         if (Find(message.To) is { IsAlive: true } node && !_cut.Contains((message.From.Node, message.To.Node)))
         {
             Count(message.GetType().Name);
@@ -291,7 +291,7 @@ internal sealed class ScriptWorld : World
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
     /// <summary>Always picks the longest election timeout, so that the script determines which replica campaigns.</summary>
-    private sealed class LongestWait : Random
+    private sealed class LongestTimeout : Random
     {
         public override int Next(int minValue, int maxValue) => maxValue - 1;
     }

@@ -56,7 +56,7 @@ internal sealed class SimLog
 
     public void FlushTo(long end) => DurableEnd = Math.Max(DurableEnd, end);
 
-    public void SecureTo(long end) => SafeEnd = Math.Max(SafeEnd, end);
+    public void SyncTo(long end) => SafeEnd = Math.Max(SafeEnd, end);
 
     public void DeleteBefore(long start)
     {
@@ -67,7 +67,7 @@ internal sealed class SimLog
         (DurableEnd, SafeEnd) = (Math.Max(DurableEnd, start), Math.Max(SafeEnd, start));
     }
 
-    public void StartOverAt(long start, ulong chain, ImmutableArray<EpochStart> epochs)
+    public void ResetTo(long start, ulong chain, ImmutableArray<EpochStart> epochs)
     {
         _entries.Clear();
         _epochs.Replace(epochs);

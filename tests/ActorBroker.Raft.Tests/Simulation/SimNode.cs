@@ -10,7 +10,7 @@ internal sealed class SimNode
     private SimEntry[] _received = [];
     private long _receivedFrom;
     private int _proposedEpoch;
-    private bool _leadsOn;
+    private bool _resumesLeading;
     private bool _awaitsLeader;
     private bool _mayLackTail;
     private bool _isClosed;
@@ -21,7 +21,7 @@ internal sealed class SimNode
     }
 
     /// <summary>Initializes a replica of a group with an appointed leader, which leads without an election on its very first start.</summary>
-    public void Appoint(HardState appointed) => (_stored, _leadsOn, _awaitsLeader) = (appointed, appointed.Vote == Id, appointed.Vote != Id);
+    public void Appoint(HardState appointed) => (_stored, _resumesLeading, _awaitsLeader) = (appointed, appointed.Vote == Id, appointed.Vote != Id);
 
     /// <summary>Initializes a replica with an existing state and log.</summary>
     public void Preset(HardState stored, IEnumerable<int> epochs)
@@ -34,7 +34,7 @@ internal sealed class SimNode
         }
 
         Log.FlushTo(Log.End);
-        Log.SecureTo(Log.End);
+        Log.SyncTo(Log.End);
     }
 
     public ReplicaId Id { get; }
@@ -44,7 +44,7 @@ internal sealed class SimNode
     public SimLog Log { get; } = new();
 
     /// <summary>Incremented at each start and stop, to recognize operations that began before a restart.</summary>
-    public int Life { get; private set; }
+    public int Generation { get; private set; }
 
     public bool IsAlive => _core is not null;
 
@@ -69,17 +69,17 @@ internal sealed class SimNode
 
     public void Start()
     {
-        Life++;
+        Generation++;
         _isClosed = false;
-        _core = new RaftCore(Id, _world.Options, _stored, Log.Recovered with { MayLackTail = _mayLackTail }, _world.ChanceOf(Id));
+        _core = new RaftCore(Id, _world.Options, _stored, Log.Recovered with { MayLackTail = _mayLackTail }, _world.RandomFor(Id));
         CommitSeen = _core.Commit;
         RoleSeen = _core.Role;
         _world.Checker.AfterStep(this, _world.HasSteadyClocks);
-        if (_leadsOn)
+        if (_resumesLeading)
         {
-            _leadsOn = false;
+            _resumesLeading = false;
             _world.Count("LeadOn");
-            _world.Checker.LeadsOn(this);
+            _world.Checker.ResumesLeading(this);
             Act(core => core.LeadOn());
         }
         else if (_awaitsLeader)
@@ -99,9 +99,9 @@ internal sealed class SimNode
 
         _world.Trace($"{Id} is closed, log {Log.Start}..{Log.End}");
         Log.FlushTo(Log.End);
-        Log.SecureTo(Log.End);
+        Log.SyncTo(Log.End);
         _isClosed = true;
-        _leadsOn = Leads && core.Membership.Membership is { Voters: [var only] } && only == Id;
+        _resumesLeading = Leads && core.Membership.Membership is { Voters: [var only] } && only == Id;
         if (storesState)
         {
             _stored = core.HardState;
@@ -109,7 +109,7 @@ internal sealed class SimNode
 
         _core = null;
         _read.Clear();
-        Life++;
+        Generation++;
     }
 
     /// <summary>Kills the process. A random suffix of the unflushed records is lost.</summary>
@@ -124,7 +124,7 @@ internal sealed class SimNode
         _world.Trace($"{Id} crashes, log {Log.Start}..{Log.DurableEnd}..{Log.End}");
         _core = null;
         _read.Clear();
-        Life++;
+        Generation++;
         var durable = _world.HarnessFault == HarnessFault.FlushesNothing ? Math.Max(Log.Start, Log.DurableEnd - 3) : Log.DurableEnd;
         var end = _world.Random.NextInt64(durable, Log.End + 1);
         if (end < Log.End)
@@ -158,7 +158,7 @@ internal sealed class SimNode
             Log.TruncateTo(end);
         }
 
-        Log.SecureTo(end);
+        Log.SyncTo(end);
     }
 
     /// <summary>Erases the log and the hard state. The node returns as the same replica of a group that still has its initial members.</summary>
@@ -168,9 +168,9 @@ internal sealed class SimNode
         _world.Count("ForgotAll");
         _world.Trace($"{Id} forgets all");
         HasLostTail |= Log.End > 0;
-        (_mayLackTail, _leadsOn) = (false, false);
+        (_mayLackTail, _resumesLeading) = (false, false);
         _stored = HardState.WithoutPast(KnownMembership, Math.Max(1, _world.Checker.LastElectedEpoch), cuts: moment);
-        Log.StartOverAt(0, 0, []);
+        Log.ResetTo(0, 0, []);
     }
 
     /// <summary>An operator accepts the log of this stopped node as it is.</summary>
@@ -273,7 +273,7 @@ internal sealed class SimNode
             }
 
             _world.Count(effect.GetType().Name);
-            Carry(core, effect);
+            Execute(core, effect);
             if (effect is TruncateLog or PersistHardState && _world.DiesBetweenStores())
             {
                 Crash();
@@ -287,7 +287,7 @@ internal sealed class SimNode
         }
     }
 
-    private void Carry(RaftCore core, RaftEffect effect)
+    private void Execute(RaftCore core, RaftEffect effect)
     {
         switch (effect)
         {
@@ -315,7 +315,7 @@ internal sealed class SimNode
                 AppendOwn(core, append.BaseOffset, append.EndOffset, append.Epoch, sign: 1);
                 break;
             case FlushLog when _world.AcknowledgesUnflushed:
-                Log.SecureTo(Log.End);
+                Log.SyncTo(Log.End);
                 break;
             case AppendControl control:
                 AppendControl(core, control);
@@ -330,8 +330,8 @@ internal sealed class SimNode
                 break;
             case StartOver over:
                 _world.Trace($"{Id} starts over at {over.StartOffset}");
-                _world.Checker.StartsOver(this, over.StartOffset);
-                _world.After(_world.Random.Next(1, _world.IsCalm ? 600 : 4000), this, node => node.FinishStartOver(over));
+                _world.Checker.ResetsLog(this, over.StartOffset);
+                _world.After(_world.Random.Next(1, _world.IsCalm ? 600 : 4000), this, node => node.FinishLogReset(over));
                 break;
             case CommitForgotten forgotten:
                 _world.Trace($"{Id} forgets what was committed from {forgotten.Commit} on");
@@ -348,7 +348,7 @@ internal sealed class SimNode
                 core.LogStartMoved(moved.StartOffset);
                 break;
             case SafetyViolated violated:
-                throw new PromiseBrokenException(violated.What);
+                throw new GuaranteeViolatedException(violated.What);
             case TransferAborted aborted:
                 _world.Trace($"{Id} gives up handing over to {aborted.Target}");
                 break;
@@ -450,9 +450,9 @@ internal sealed class SimNode
         if (_world.AcknowledgesUnflushed)
         {
             Log.FlushTo(Log.End);
-            Log.SecureTo(isMembership ? Log.End : Math.Min(_world.DeletedEnd, Log.End));
+            Log.SyncTo(isMembership ? Log.End : Math.Min(_world.DeletedEnd, Log.End));
             core.Durable(Log.End);
-            SecureLater();
+            SyncLater();
             return;
         }
 
@@ -474,19 +474,19 @@ internal sealed class SimNode
         }));
     }
 
-    private void SecureLater()
+    private void SyncLater()
     {
         var (generation, end) = (Log.Generation, Log.End);
         _world.After(_world.Random.Next(1, 3000), this, _ =>
         {
             if (generation == Log.Generation)
             {
-                Log.SecureTo(end);
+                Log.SyncTo(end);
             }
         });
     }
 
-    private void FinishStartOver(StartOver over) => Act(core =>
+    private void FinishLogReset(StartOver over) => Act(core =>
     {
         if (_world.FailsToStartOver)
         {
@@ -494,7 +494,7 @@ internal sealed class SimNode
             return;
         }
 
-        Log.StartOverAt(over.StartOffset, _world.Checker.CommittedChainBefore(over.StartOffset), over.Epochs);
+        Log.ResetTo(over.StartOffset, _world.Checker.CommittedChainBefore(over.StartOffset), over.Epochs);
         CommitSeen = over.StartOffset;
         if (_world.DiesNow())
         {

@@ -16,7 +16,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
         .Select(line => line.Split('#')[0].Trim()).Where(line => line.Length > 0).Select(int.Parse)];
 
     /// <summary>The events that must occur for the simulation to be meaningful.</summary>
-    private static readonly string[] Occasions =
+    private static readonly string[] RequiredEvents =
     [
         nameof(TruncateLog), nameof(StartOver), nameof(LeaderStartMoved), nameof(InstallRequest), nameof(TimeoutNow), nameof(TransferAborted),
         nameof(MembershipChanged), "RoleLeader", "RoleLearner", "RolePreCandidate", "RoleCandidate", "Crash", "LostDisk", "LeadOn", "PowerCut", "LostTail", "LostCommit", "ForgotAll", "Quiet", "LostQuietLeader", nameof(CommitForgotten),
@@ -25,13 +25,13 @@ public sealed class SimulationTests(ITestOutputHelper output)
     ];
 
     [Fact]
-    public void Millions_of_steps_of_trouble_break_no_promise() => RunWorlds(ControlStorage.HardState);
+    public void Millions_of_steps_with_faults_violate_no_guarantee() => RunWorlds(ControlStorage.HardState);
 
     [Theory]
     [InlineData(ControlStorage.Log)]
     [InlineData(ControlStorage.Upgrading)]
     [Trait(Tier.Name, Tier.Integration)]
-    public void Millions_of_steps_with_control_records_break_no_promise(ControlStorage controls) => RunWorlds(controls);
+    public void Millions_of_steps_with_control_records_violate_no_guarantee(ControlStorage controls) => RunWorlds(controls);
 
     [Theory]
     [MemberData(nameof(Regressions))]
@@ -40,7 +40,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
     [Theory]
     [InlineData(HarnessFault.PersistsNothing)]
     [InlineData(HarnessFault.FlushesNothing)]
-    public void A_disk_that_lies_is_caught(HarnessFault fault) => Assert.NotNull(FindViolation(1, ControlStorage.Log, fault));
+    public void Disk_that_loses_durable_writes_is_caught(HarnessFault fault) => Assert.NotNull(FindViolation(1, ControlStorage.Log, fault));
 
     [Fact]
     public void A_disk_that_forgets_control_entries_is_caught() =>
@@ -65,7 +65,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
         for (var seed = firstSeed; seed < firstSeed + 6000; seed++)
         {
             var noticed = Record.Exception(() => new ChaosWorld(seed, fault) { Controls = controls }.Run(StepsPerWorld));
-            if (noticed is PromiseBrokenException or InvariantException)
+            if (noticed is GuaranteeViolatedException or InvariantException)
             {
                 return $"seed {seed}: {noticed.Message}";
             }
@@ -86,7 +86,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
         }
 
         output.WriteLine($"{steps} steps: " + string.Join(", ", counts.OrderBy(count => count.Key).Select(count => $"{count.Value} {count.Key}")));
-        Assert.All(Occasions, what => Assert.True(counts.GetValueOrDefault(what) >= 20, $"only {counts.GetValueOrDefault(what)} times {what}"));
+        Assert.All(RequiredEvents, what => Assert.True(counts.GetValueOrDefault(what) >= 20, $"only {counts.GetValueOrDefault(what)} times {what}"));
     }
 
     private static int Setting(string name, int otherwise) =>
@@ -104,7 +104,7 @@ public sealed class SimulationTests(ITestOutputHelper output)
         {
             var again = new ChaosWorld(seed, isTracing: true) { Controls = controls };
             _ = Record.Exception(() => again.Run(StepsPerWorld));
-            throw new PromiseBrokenException($"seed {seed}, step {world.Steps}: {failure.Message}\n{again.TraceText}\n"
+            throw new GuaranteeViolatedException($"seed {seed}, step {world.Steps}: {failure.Message}\n{again.TraceText}\n"
                 + $"Again: RAFT_SIMULATION_SEED={seed} RAFT_SIMULATION_STEPS=1 dotnet test tests/ActorBroker.Raft.Tests --filter Millions", failure);
         }
     }

@@ -87,7 +87,7 @@ internal abstract class World
     public virtual bool StoresControlInHardState(ReplicaId replica) => false;
 
     /// <summary>The random source for a replica's election timeouts.</summary>
-    public abstract Random ChanceOf(ReplicaId replica);
+    public abstract Random RandomFor(ReplicaId replica);
 
     public abstract void Send(RaftMessage message, SimEntry[] entries);
 
@@ -106,7 +106,7 @@ internal abstract class World
         DeletedEnd = Math.Max(DeletedEnd, end);
         foreach (var node in Nodes)
         {
-            node.Log.SecureTo(Math.Min(DeletedEnd, node.Log.End));
+            node.Log.SyncTo(Math.Min(DeletedEnd, node.Log.End));
         }
     }
 

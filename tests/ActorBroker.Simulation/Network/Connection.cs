@@ -10,13 +10,13 @@ internal sealed class Connection
     private readonly Host _from;
     private readonly Host _to;
     private readonly Pipe _requests;
-    private readonly Pipe _answers;
+    private readonly Pipe _responses;
 
     public Connection(VirtualWorld world, VirtualNetwork network, Host from, Host to, int number)
     {
         (_from, _to) = (from, to);
         _requests = new Pipe(world, network, $"connection {number} {from} > {to}", from, to);
-        _answers = new Pipe(world, network, $"connection {number} {from} < {to}", to, from);
+        _responses = new Pipe(world, network, $"connection {number} {from} < {to}", to, from);
         AtOpener = new OpenerEnd(this);
         AtListener = new ListenerEnd(this, $"{from}:{number}");
     }
@@ -31,13 +31,13 @@ internal sealed class Connection
     public void Break()
     {
         _requests.Break();
-        _answers.Break();
+        _responses.Break();
     }
 
     /// <summary>Closes the end of a killed process. The peer sees the close after the data already sent.</summary>
     public void CloseAt(Host host)
     {
-        var (sent, received) = host == _to ? (_answers, _requests) : (_requests, _answers);
+        var (sent, received) = host == _to ? (_responses, _requests) : (_requests, _responses);
         sent.End();
         received.Break();
     }
@@ -72,8 +72,8 @@ internal sealed class Connection
 
         public async ValueTask<int> ReceiveAsync(Memory<byte> buffer)
         {
-            await connection._answers.WaitAsync().ConfigureAwait(false);
-            return connection._answers.IsBroken ? throw Lost() : connection._answers.Receive(buffer.Span);
+            await connection._responses.WaitAsync().ConfigureAwait(false);
+            return connection._responses.IsBroken ? throw Lost() : connection._responses.Receive(buffer.Span);
         }
 
         public void Dispose()
@@ -82,7 +82,7 @@ internal sealed class Connection
             {
                 _isDisposed = true;
                 connection._requests.End();
-                connection._answers.Break();
+                connection._responses.Break();
             }
         }
 
@@ -111,13 +111,13 @@ internal sealed class Connection
 
         public ValueTask<bool> SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments)
         {
-            if (connection._answers.IsBroken)
+            if (connection._responses.IsBroken)
             {
                 return ValueTask.FromResult(false);
             }
 
             var bytes = Copy(segments);
-            connection._answers.Send(bytes);
+            connection._responses.Send(bytes);
             BytesTaken += bytes.Length;
             return ValueTask.FromResult(true);
         }
@@ -127,7 +127,7 @@ internal sealed class Connection
             if (!_isDisposed)
             {
                 _isDisposed = true;
-                connection._answers.End();
+                connection._responses.End();
                 connection._requests.Break();
             }
         }

@@ -9,7 +9,7 @@ internal sealed class HostNetwork(VirtualNetwork network, Host self) : IBrokerNe
 {
     Task<IBrokerSocket> IBrokerNetwork.ConnectAsync(BrokerAddress address, CancellationToken cancellationToken) => network.ConnectAsync(self, address.Host, cancellationToken);
 
-    async Task<IPeerConnection> IPeerNetwork.ConnectAsync(PeerPlace place, CancellationToken end) =>
+    async Task<IPeerConnection> IPeerNetwork.ConnectAsync(PeerEndpoint place, CancellationToken end) =>
         new PeerConnection(await network.ConnectAsync(self, place.Host, end).ConfigureAwait(false));
 
     private sealed class PeerConnection(IBrokerSocket socket) : IPeerConnection

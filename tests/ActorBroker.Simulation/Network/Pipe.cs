@@ -7,7 +7,7 @@ namespace ActorBroker.Simulation.Network;
 internal sealed class Pipe(VirtualWorld world, VirtualNetwork network, string name, Host from, Host to)
 {
     /// <summary>The retransmission delay.</summary>
-    private static readonly TimeSpan SendAgain = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetransmitDelay = TimeSpan.FromMilliseconds(200);
 
     private readonly Queue<ReadOnlyMemory<byte>> _onTheWay = new();
     private readonly Queue<ReadOnlyMemory<byte>> _arrived = new();
@@ -112,7 +112,7 @@ internal sealed class Pipe(VirtualWorld world, VirtualNetwork network, string na
         if (network.IsBlocked(from, to))
         {
             _waitsForWay = true;
-            world.After(SendAgain, null, () =>
+            world.After(RetransmitDelay, null, () =>
             {
                 _waitsForWay = false;
                 Deliver();

@@ -19,7 +19,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan SendPauseMax = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ReadPauseMax = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LifeMax = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan ProducerLifetimeMax = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan TransactionMax = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, Transfer> _transfers = [];
@@ -27,7 +27,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
     private readonly List<Balances> _readers = [];
     private bool _isEnding;
 
-    private enum Fate
+    private enum TransferOutcome
     {
         /// <summary>Aborted, or no commit was requested yet.</summary>
         Aborted,
@@ -35,22 +35,22 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         Unknown,
     }
 
-    public int Committed => _transfers.Values.Count(transfer => transfer.Fate == Fate.Committed);
+    public int Committed => _transfers.Values.Count(transfer => transfer.Fate == TransferOutcome.Committed);
 
     private static IEnumerable<TopicPartition> All => Enumerable.Range(0, Partitions).Select(partition => new TopicPartition(Topic, partition));
 
     public Task CreateAsync(int replicas) => client.Admin.CreateTopicAsync(new NewTopic(Topic, Partitions, replicas));
 
     /// <summary>Runs transfers until <paramref name="isEnding"/>, then waits for those in progress.</summary>
-    public async Task MoveAsync(Func<bool> isEnding, TimeSpan patience)
+    public async Task MoveAsync(Func<bool> isEnding, TimeSpan timeout)
     {
         await Task.WhenAll(Enumerable.Range(0, Movers).Select(async mover =>
         {
-            for (var life = 0; !isEnding(); life++)
+            for (var incarnation = 0; !isEnding(); incarnation++)
             {
-                var work = WorkAsync(mover, life, patience);
+                var work = WorkAsync(mover, incarnation, timeout);
                 _working.Add(work);
-                await Task.WhenAny(work, world.Pause(world.UpTo(LifeMax)));    // the next producer does not wait for this one
+                await Task.WhenAny(work, world.Pause(world.UpTo(ProducerLifetimeMax)));    // the next producer does not wait for this one
             }
         }));
         _isEnding = true;
@@ -94,8 +94,8 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         var balances = await ReadAllAsync();
         return
         [
-            .. _transfers.Where(transfer => balances.Parts.GetValueOrDefault(transfer.Key) is var parts && parts != (transfer.Value.Fate == Fate.Committed ? 2 : 0)
-                    && !(transfer.Value.Fate == Fate.Unknown && parts == 2))
+            .. _transfers.Where(transfer => balances.Parts.GetValueOrDefault(transfer.Key) is var parts && parts != (transfer.Value.Fate == TransferOutcome.Committed ? 2 : 0)
+                    && !(transfer.Value.Fate == TransferOutcome.Unknown && parts == 2))
                 .Select(transfer => $"transfer {transfer.Key}, {transfer.Value.Fate}, has {balances.Parts.GetValueOrDefault(transfer.Key)} records"),
             .. _readers.SelectMany(reader => reader.Parts).Where(read => read.Value > balances.Parts.GetValueOrDefault(read.Key))
                 .Select(read => $"a reader was given {read.Value} records of transfer {read.Key}"),
@@ -153,13 +153,13 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         }
     }
 
-    private async Task WorkAsync(int mover, int life, TimeSpan patience)
+    private async Task WorkAsync(int mover, int incarnation, TimeSpan timeout)
     {
         await using var producer = client.CreateProducer(new ProducerOptions<string, string>
         {
             TransactionalId = $"mover-{mover}",
             TransactionTimeout = TransactionMax,
-            DeliveryTimeout = patience,
+            DeliveryTimeout = timeout,
         });
         try
         {
@@ -168,13 +168,13 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
             var balances = await ReadAllAsync();
             for (var number = 0; !_isEnding; number++)
             {
-                await TransferAsync(producer, mover, $"{mover}-{life}-{number}", balances);
+                await TransferAsync(producer, mover, $"{mover}-{incarnation}-{number}", balances);
                 await world.Pause(world.UpTo(PauseMax));
             }
         }
         catch (BrokerException end)
         {
-            world.Note($"mover-{mover}", $"life {life} ends: {end.Message}");
+            world.Note($"mover-{mover}", $"life {incarnation} ends: {end.Message}");
         }
     }
 
@@ -200,15 +200,15 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
 
         try
         {
-            transfer.Fate = Fate.Unknown;
+            transfer.Fate = TransferOutcome.Unknown;
             await CommitAsync(transaction);
-            transfer.Fate = Fate.Committed;
+            transfer.Fate = TransferOutcome.Committed;
             balances.Set(from, balances.Of(from) - amount);
             balances.Set(to, balances.Of(to) + amount);
         }
         catch (BrokerException aborted) when (aborted is not ProducerFencedException { MayBeCommitted: true })
         {
-            transfer.Fate = Fate.Aborted;
+            transfer.Fate = TransferOutcome.Aborted;
             if (aborted is not TransactionException)
             {
                 throw;
@@ -241,7 +241,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
         public int Number { get; } = number;
 
         /// <summary>The outcome that its producer saw.</summary>
-        public Fate Fate { get; set; }
+        public TransferOutcome Fate { get; set; }
     }
 
     /// <summary>The balances as a consumer sees them.</summary>
@@ -291,7 +291,7 @@ internal sealed class Accounts(VirtualWorld world, BrokerClient client)
             _latest[list] = transfer.Number;
 
             // If transactions read each other (G1c), one was read before its commit was requested. One producer's transactions are ordered (G0); those of different producers may interleave. A last stable offset is the first offset of an open transaction, so it is never inside one that is read (G1b).
-            return transfer.Fate == Fate.Aborted ? "is read, and was not committed (G1a, G1c)"
+            return transfer.Fate == TransferOutcome.Aborted ? "is read, and was not committed (G1a, G1c)"
                 : transfer.Number < latest ? "stands behind a later one of its mover (G0)"
                 : transfer.Number == latest && wasUnstable ? "was stable by half (G1b)"
                 : _halves.Count == 0 && _balances.Sum(account => account.Value - FirstBalance) is not 0 and var difference ? $"leaves all accounts with a sum that is off by {difference}"

@@ -60,7 +60,7 @@ internal sealed class AdminFailover(int seed, int nodeCount, Trace trace) : Clus
         var (leader, contact) = (Nodes[Nodes[0].Metadata.Leader.Value - 1], AnyNode);
         using var connection = (await Calls.TryConnectAsync(contact.Id.Value))!;
         var fault = FailAsync(leader, mayKill: leader != contact);
-        var error = (ErrorCode)errorOf(await connection.AskAsync<T>(request));
+        var error = (ErrorCode)errorOf(await connection.RequestAsync<T>(request));
         var partitions = contact.Metadata.Current.Topic(Topic)?.Partitions.Length ?? 0;
         if (error != ErrorCode.None || partitions != partitionsAfter)
         {

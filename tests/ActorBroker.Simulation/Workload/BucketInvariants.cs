@@ -21,7 +21,7 @@ internal static class BucketInvariants
     {
         var leader = nodes.MaxBy(node => node.Directory.FindLeader(name)?.Epoch.Value ?? -1)!;
         var stored = leader.Disk.ReadAll(Path.Combine(Node.PartitionsFolder, PartitionFolder.NameOf(name), TieredLog.FileName));
-        var (root, end) = (RemoteRoot.Decode(stored ?? []), leader.Directory.FindLeader(name)?.Figures?.End);
+        var (root, end) = (RemoteRoot.Decode(stored ?? []), leader.Directory.FindLeader(name)?.Metrics?.End);
         if ((root?.End.Value ?? 0) != end)
         {
             return [$"{name} ends at offset {end}, and is uploaded up to {root?.End}"];

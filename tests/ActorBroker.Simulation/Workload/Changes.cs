@@ -24,7 +24,7 @@ internal sealed class Changes(VirtualWorld world, BrokerClient client, TopicDesc
                 0 => CreateAsync,
                 1 => DeleteAsync,
                 2 when history.Acknowledged > 0 => DeleteRecordsAsync,
-                _ => MoveAsync,
+                _ => ReassignAsync,
             };
             world.Note("change", change.Method.Name);
             try
@@ -39,7 +39,7 @@ internal sealed class Changes(VirtualWorld world, BrokerClient client, TopicDesc
     }
 
     /// <summary>Reassigns to at least two replicas, so that the records survive the loss of one.</summary>
-    private Task MoveAsync()
+    private Task ReassignAsync()
     {
         var nodes = Enumerable.Range(1, nodeCount).Select(node => new NodeId(node)).ToArray();
         world.Random.Shuffle(nodes);

@@ -22,7 +22,7 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
     private const string Created = "created", Appended = "appended", Idle = "idle", Delayed = "delayed";
     private const int Rounds = 6;
     private static readonly TimeSpan Retention = TimeSpan.FromSeconds(25), StateRetention = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan JumpTime = TimeSpan.FromSeconds(8), Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan JumpTime = TimeSpan.FromSeconds(8), TimeLimit = TimeSpan.FromSeconds(30);
 
     /// <summary>A segment waits for its last record, and a partition for its leader and its object store.</summary>
     private static readonly TimeSpan LateMax = TimeSpan.FromSeconds(45);
@@ -42,7 +42,7 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
     protected override async Task RunAsync()
     {
         await CreateTopicsAsync();
-        _producer = Client.CreateProducer(new ProducerOptions<string, string> { DeliveryTimeout = Patience });
+        _producer = Client.CreateProducer(new ProducerOptions<string, string> { DeliveryTimeout = TimeLimit });
         await SendToAllAsync(Created, VirtualWorld.Epoch.AddYears(50));
         await Task.WhenAll(Nodes.Select((_, partition) => _producer.SendAsync(new ProducerRecord<string, string>(Delayed, null, "later")
         {
@@ -68,7 +68,7 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
         await World.Pause(StateRetention - Retention);
 
         // After a failover, a coordinator begins to expire offsets only once a request has loaded it.
-        await Task.WhenAll(_usedAt.Keys.Select(name => Client.Admin.GroupOffsetsAsync(name, timeout: Patience)));
+        await Task.WhenAll(_usedAt.Keys.Select(name => Client.Admin.GroupOffsetsAsync(name, timeout: TimeLimit)));
         await World.Pause(TimeSpan.FromSeconds(3));
         await CheckCoordinatorsAsync();
     }
@@ -167,7 +167,7 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
     private async Task CheckRetentionAsync()
     {
         var askedAt = World.Now;
-        foreach (var (name, found) in await Client.Admin.OffsetsAsync([.. _kept.Keys], OffsetSpec.Earliest, Patience))
+        foreach (var (name, found) in await Client.Admin.OffsetsAsync([.. _kept.Keys], OffsetSpec.Earliest, TimeLimit))
         {
             var records = _kept[name];
             if (records.FindLast(each => each.Offset < found.Offset.Value && World.Now - each.SentAt < Retention) is { SentAt.Ticks: > 0 } early)
@@ -202,7 +202,7 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
     private async Task UseCoordinatorsAsync(string name)
     {
         _usedAt[name] = World.Now;
-        await Client.Admin.AlterGroupOffsetsAsync(name, new Dictionary<TopicPartition, Offset> { [new(Delayed, 0)] = Offset.Zero }, Patience);
+        await Client.Admin.AlterGroupOffsetsAsync(name, new Dictionary<TopicPartition, Offset> { [new(Delayed, 0)] = Offset.Zero }, TimeLimit);
         await using var producer = Client.CreateProducer(new ProducerOptions<string, string> { TransactionalId = name });
         await using var transaction = await producer.BeginTransactionAsync();
     }
@@ -211,8 +211,8 @@ internal sealed class ClockJumps(int seed, int nodeCount, Trace trace) : Cluster
     {
         foreach (var (name, usedAt) in _usedAt)
         {
-            var hasOffsets = (await Client.Admin.GroupOffsetsAsync(name, timeout: Patience)).Count > 0;
-            var hasId = await Client.Admin.DescribeTransactionAsync(name, Patience) is not null;
+            var hasOffsets = (await Client.Admin.GroupOffsetsAsync(name, timeout: TimeLimit)).Count > 0;
+            var hasId = await Client.Admin.DescribeTransactionAsync(name, TimeLimit) is not null;
             var age = World.Now - usedAt;
             if (age < StateRetention && !(hasOffsets && hasId))
             {

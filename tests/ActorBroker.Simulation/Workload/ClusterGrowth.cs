@@ -84,7 +84,7 @@ internal sealed class ClusterGrowth(int seed, int nodeCount, Trace trace)
         await World.Pause(Sample);
         _replicaBytes = Nodes[0].LogOf(new TopicPartition(Archive, 0)).Length;
         World.Observe = (actor, message) => _bytesCopied +=
-            message is ReplicaMail { Records: { } records } && actor.Contains(Archive, StringComparison.Ordinal) ? records.Length : 0;
+            message is ReplicaEnvelope { Records: { } records } && actor.Contains(Archive, StringComparison.Ordinal) ? records.Length : 0;
     }
 
     private void CheckArchive()

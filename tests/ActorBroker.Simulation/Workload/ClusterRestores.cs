@@ -12,7 +12,7 @@ internal sealed class ClusterRestores(int seed, int nodeCount, Trace trace) : Cl
 {
     private const string Settings = "broker.object-store.snapshot-interval = 1s, broker.groups.offsets-partitions = 3";
     private static readonly TopicPartition Partition = new("orders", 0);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(2);
     private List<(string Value, DateTimeOffset Acknowledged)> _log = [];
     private int _kills;
 
@@ -29,7 +29,7 @@ internal sealed class ClusterRestores(int seed, int nodeCount, Trace trace) : Cl
             await ProduceAsync(client, 10);
             var (committed, source) = (new Offset(_log.Count), new ClusterObjects(nodes[0].Metadata.Current.ClusterIdText));
             await client.Admin.AlterGroupOffsetsAsync("billing", new Dictionary<TopicPartition, Offset> { [Partition] = committed });
-            await WithinAsync(Patience, () => Has(source.Offsets, $"\"Offset\":{committed},") && Has(source.Metadata, Partition.Topic));
+            await WithinAsync(TimeLimit, () => Has(source.Offsets, $"\"Offset\":{committed},") && Has(source.Metadata, Partition.Topic));
             var load = ProduceAsync(client, generation == 1 ? 150 : 20);
             if (generation == 2)
             {
@@ -69,7 +69,7 @@ internal sealed class ClusterRestores(int seed, int nodeCount, Trace trace) : Cl
     {
         var gossip = new Gossip(World, Network);
         Node[] nodes = [.. Enumerable.Range((100 * generation) + 1, Nodes.Length)
-            .Select(id => new Node(World, Network, gossip, new NodeId(id), Settings, Lie.None) { Bucket = Bucket })];
+            .Select(id => new Node(World, Network, gossip, new NodeId(id), Settings, InjectedBug.None) { Bucket = Bucket })];
         Array.ForEach(nodes, node => node.Start());
         gossip.Begin(nodes);
         await Task.WhenAll(nodes.Select(node => node.ReadyAsync()));
@@ -90,7 +90,7 @@ internal sealed class ClusterRestores(int seed, int nodeCount, Trace trace) : Cl
             victim.Start();
         }
 
-        await WithinAsync(Patience, () => Has(names.Report, ""));
+        await WithinAsync(TimeLimit, () => Has(names.Report, ""));
         var report = await Bucket.Content.ReadJsonAsync(names.Report, RestoreJson.Default.RestoreReport, default);
         return report?.Partitions.Single() ?? throw new TimeoutException(
             $"the restore stands at {await Bucket.Content.ReadJsonAsync(names.Response, RestoreJson.Default.RestoreResponse, default)}");
@@ -98,7 +98,7 @@ internal sealed class ClusterRestores(int seed, int nodeCount, Trace trace) : Cl
 
     private async Task CheckAsync(BrokerClient client, RestoredPartition restored, Offset committed)
     {
-        var end = (await client.Admin.OffsetsAsync([Partition], OffsetSpec.Latest, Patience))[Partition].Offset;
+        var end = (await client.Admin.OffsetsAsync([Partition], OffsetSpec.Latest, TimeLimit))[Partition].Offset;
         var promised = _log.Count(record => record.Acknowledged < restored.CompleteUntil);
         await using var consumer = client.CreateConsumer<string, string>(new() { OffsetReset = OffsetReset.Earliest });
         consumer.Assign(new TopicPartitionStart(Partition, Start.At(Offset.Zero)) { End = end });
@@ -109,7 +109,7 @@ internal sealed class ClusterRestores(int seed, int nodeCount, Trace trace) : Cl
             Report($"{restored} promises {promised} records; the log ends at {end}, and its {read.Count} records may differ");
         }
 
-        var offset = (await client.Admin.GroupOffsetsAsync("billing", timeout: Patience))[Partition].Offset;
+        var offset = (await client.Admin.GroupOffsetsAsync("billing", timeout: TimeLimit))[Partition].Offset;
         if (offset.Value != Math.Min(committed.Value, restored.End!.Value))
         {
             Report($"offset {committed} was committed, and {offset} was restored for {restored}");

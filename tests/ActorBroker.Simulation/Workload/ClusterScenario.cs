@@ -38,7 +38,7 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
     /// <summary>What the run did, for its line of output.</summary>
     protected abstract string Summary { get; }
 
-    public void Run(TimeSpan patience) => World.Run(StartAsync, _problems, patience);
+    public void Run(TimeSpan timeout) => World.Run(StartAsync, _problems, timeout);
 
     public override string ToString() => $"seed {seed}: {Summary}, {World.Steps} steps, {_problems.Count} problems";
 
@@ -65,7 +65,7 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
     /// <summary>Another machine with a node's ID and an empty disk. It is not started, and not among <see cref="Nodes"/>.</summary>
     protected Node AddTwin(Node node, string address)
     {
-        var twin = new Node(World, Network, _gossip, node.Id, settings, Lie.None) { Rack = node.Rack, Generation = ++_twins };
+        var twin = new Node(World, Network, _gossip, node.Id, settings, InjectedBug.None) { Rack = node.Rack, Generation = ++_twins };
         twin.Host.Name = address;
         _gossip.Add(twin);
         return twin;
@@ -110,7 +110,7 @@ internal abstract class ClusterScenario(int seed, int nodeCount, Trace trace, st
         var bucket = IsTiered ? new VirtualBucket(World) : null;
         var gossip = _gossip = new Gossip(World, Network);
         Nodes = [.. Enumerable.Range(1, nodeCount)
-            .Select(id => new Node(World, Network, gossip, new NodeId(id), settings, Lie.None) { Rack = RackOf(id), Bucket = bucket })];
+            .Select(id => new Node(World, Network, gossip, new NodeId(id), settings, InjectedBug.None) { Rack = RackOf(id), Bucket = bucket })];
         var started = Nodes[..InitialNodes];
         Array.ForEach(started, node => node.Start());
         gossip.Begin(Nodes);

@@ -71,7 +71,7 @@ internal sealed class ControllerFailure(int seed, int nodeCount, Trace trace)
     private async Task CreateTopicAsync(Node through, string name)
     {
         using var connection = await Calls.TryConnectAsync(through.Id.Value);
-        await connection!.AskAsync<CreateTopicsResponse>(new CreateTopicsRequest
+        await connection!.RequestAsync<CreateTopicsResponse>(new CreateTopicsRequest
         {
             Topics = [new() { Name = name, NumPartitions = Nodes.Length, ReplicationFactor = 3 }],
             TimeoutMs = (int)Limit.TotalMilliseconds,

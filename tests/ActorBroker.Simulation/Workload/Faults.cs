@@ -25,7 +25,7 @@ internal sealed class Faults(VirtualWorld world, VirtualNetwork network, IReadOn
     public int Count { get; private set; }
 
     /// <summary>Injects faults for this long. All are healed on return.</summary>
-    public async Task HappenAsync(TimeSpan length)
+    public async Task InjectAsync(TimeSpan length)
     {
         var end = world.Now + length;
         await Task.WhenAll(Enumerable.Range(0, Math.Min(nodes.Count, 2)).Select(_ => HappenUntilAsync(end)));

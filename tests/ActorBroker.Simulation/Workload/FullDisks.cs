@@ -105,10 +105,10 @@ internal sealed class FullDisks(int seed, int nodeCount, Trace trace)
         var error = (ErrorCode?)response?.Responses[0].PartitionResponses[0].ErrorCode;
         Require($"a producer gets a retriable error without a majority, not '{error}'", error == ErrorCode.NotEnoughReplicas);
 
-        var figures = leader.Directory.Find(name)!.Figures!;
-        var end = figures.HighWatermark;
+        var metrics = leader.Directory.Find(name)!.Metrics!;
+        var end = metrics.HighWatermark;
         await transaction.CommitAsync();
-        await RequireAsync("the transaction's marker commits", () => figures.HighWatermark > end);
+        await RequireAsync("the transaction's marker commits", () => metrics.HighWatermark > end);
         await MakeRoomAsync("the majority has space again");
     }
 
@@ -122,7 +122,7 @@ internal sealed class FullDisks(int seed, int nodeCount, Trace trace)
         await CommitAsync();
 
         var coordinator = Nodes.MaxBy(node => node.Directory.Routes.Where(route => route.Key.Topic == "__consumer_offsets")
-            .Sum(route => route.Value.Role == Partitions.PartitionRole.Leader ? route.Value.Figures!.End : 0))!;
+            .Sum(route => route.Value.Role == Partitions.PartitionRole.Leader ? route.Value.Metrics!.End : 0))!;
         Fill(coordinator, leaving: Mark / 10);
         await World.Pause(TimeSpan.FromSeconds(2));
         var bytes = OffsetBytes(coordinator);
@@ -134,7 +134,7 @@ internal sealed class FullDisks(int seed, int nodeCount, Trace trace)
             Client.Admin.AlterGroupOffsetsAsync("group", new Dictionary<TopicPartition, Offset> { [partition] = Offset.Zero });
 
         static long OffsetBytes(Node node) =>
-            node.Directory.Routes.Where(route => route.Key.Topic == "__consumer_offsets").Sum(route => route.Value.Figures!.Bytes);
+            node.Directory.Routes.Where(route => route.Key.Topic == "__consumer_offsets").Sum(route => route.Value.Metrics!.Bytes);
     }
 
     /// <summary>Without any free byte, whatever is released: segments, votes and the metadata log all fail to be written.</summary>

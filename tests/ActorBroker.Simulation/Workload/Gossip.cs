@@ -23,7 +23,7 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
 
     /// <summary>The oldest first.</summary>
     private readonly List<Member> _members = [];
-    private readonly Dictionary<(Member By, Member Who), TimeSpan> _heard = [];
+    private readonly Dictionary<(Member By, Member Who), TimeSpan> _lastHeartbeats = [];
     private readonly Dictionary<Node, Listener> _listeners = [];
 
     /// <summary>When each machine started waiting to join.</summary>
@@ -39,14 +39,14 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
             Join(node, turn);
         }
 
-        Hear();
-        Part();
+        Refresh();
+        ResolveSplitBrain();
         var suspicions = _members.SelectMany(_ => _members, (by, who) => (By: by, Who: who))
-            .Where(pair => !Hears(pair.By, pair.Who, Unreachable))
+            .Where(pair => !HasHeartbeatFrom(pair.By, pair.Who, Unreachable))
             .ToLookup(pair => pair.Who, pair => pair.By);
         foreach (var (node, listener) in _listeners)
         {
-            listener.Hear(world, SeenBy(node, suspicions));
+            listener.Refresh(world, SeenBy(node, suspicions));
         }
 
         world.After(Heartbeat, null, () => Begin(nodes));
@@ -87,29 +87,29 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
         }
     }
 
-    private void Hear()
+    private void Refresh()
     {
         foreach (var by in _members)
         {
             foreach (var who in _members)
             {
-                if (!_heard.ContainsKey((by, who)) || (by.IsUp && who.IsUp && network.AreConnected(by.Node.Host, who.Node.Host)))
+                if (!_lastHeartbeats.ContainsKey((by, who)) || (by.IsUp && who.IsUp && network.AreConnected(by.Node.Host, who.Node.Host)))
                 {
-                    _heard[(by, who)] = world.Now;
+                    _lastHeartbeats[(by, who)] = world.Now;
                 }
             }
         }
     }
 
-    private bool Hears(Member by, Member who, TimeSpan within) => by == who || world.Now - _heard[(by, who)] < within;
+    private bool HasHeartbeatFrom(Member by, Member who, TimeSpan within) => by == who || world.Now - _lastHeartbeats[(by, who)] < within;
 
     /// <summary>Downs the members that have lost the majority.</summary>
-    private void Part()
+    private void ResolveSplitBrain()
     {
         var smaller = _members.FindAll(member =>
         {
-            var lost = _members.Count(other => !Hears(member, other, Lost));
-            return lost * 2 > _members.Count || (lost * 2 == _members.Count && !Hears(member, _members[0], Lost));
+            var lost = _members.Count(other => !HasHeartbeatFrom(member, other, Lost));
+            return lost * 2 > _members.Count || (lost * 2 == _members.Count && !HasHeartbeatFrom(member, _members[0], Lost));
         });
         foreach (var member in smaller)
         {
@@ -131,7 +131,7 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
             RemoteProvider.AddressOf(who.HostName),
             who.Node.Id,
             MemberStatus.Up,
-            who == self || !suspicions[who].Any(by => Hears(self, by, Unreachable)),
+            who == self || !suspicions[who].Any(by => HasHeartbeatFrom(self, by, Unreachable)),
             who.Folder))];
     }
 
@@ -152,12 +152,12 @@ internal sealed class Gossip(VirtualWorld world, VirtualNetwork network)
     {
         private ImmutableArray<ClusterMember>? _seen;
 
-        public void Hear(VirtualWorld world, ImmutableArray<ClusterMember> seen)
+        public void Refresh(VirtualWorld world, ImmutableArray<ClusterMember> seen)
         {
             if (_seen is not { } before || !before.SequenceEqual(seen))
             {
                 _seen = seen;
-                world.After(world.UpTo(NewsMax), machine, () => transport.Tell(new MembersSeen(seen)));
+                world.After(world.UpTo(NewsMax), machine, () => transport.Tell(new MembershipView(seen)));
             }
         }
     }

@@ -5,6 +5,6 @@ internal interface IScenario
 {
     IReadOnlyList<string> Problems { get; }
 
-    /// <param name="patience">The wall-clock timeout.</param>
-    void Run(TimeSpan patience);
+    /// <param name="timeout">The wall-clock timeout.</param>
+    void Run(TimeSpan timeout);
 }

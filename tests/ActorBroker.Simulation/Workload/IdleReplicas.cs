@@ -44,7 +44,7 @@ internal sealed class IdleReplicas(int seed, int nodeCount, Trace trace) : Clust
         await Client.Admin.CreateTopicAsync(new NewTopic(Expiring, 1, 3, new Dictionary<string, string> { ["retention.ms"] = "3000" }));
         _ = WatchAsync();
         var load = Task.WhenAll([.. All[..(Used + 1)].Select(WriteAsync), ReadNowAndThenAsync(), ReassignAsync()]);
-        await new Faults(World, Network, Nodes, _isFlushed, !_reassigns, CountVotersAsync, _ => Task.CompletedTask).HappenAsync(FaultsFor);
+        await new Faults(World, Network, Nodes, _isFlushed, !_reassigns, CountVotersAsync, _ => Task.CompletedTask).InjectAsync(FaultsFor);
         _isEnding = true;
         await load;
         if (await ExpectAsync("after the faults", RecoveryMax, () => LeaderInvariant.Violations(Nodes).Concat(NotIdle())))
@@ -83,11 +83,11 @@ internal sealed class IdleReplicas(int seed, int nodeCount, Trace trace) : Clust
     }
 
     private IEnumerable<string> NotIdle() =>
-        Routes.Where(each => each.Route.Actor is PartitionRef { IsAsleep: false })
+        Routes.Where(each => each.Route.Actor is PartitionRef { IsPassivated: false })
             .Select(each => $"{each.Name} is active on {each.Node.Id}")
-            .Concat(Routes.Where(each => each.Name.Topic == Expiring && each.Route is { Role: PartitionRole.Leader, Figures.Bytes: > 0 })
+            .Concat(Routes.Where(each => each.Name.Topic == Expiring && each.Route is { Role: PartitionRole.Leader, Metrics.Bytes: > 0 })
                 .Select(each => $"{each.Name} keeps expired records"))
-            .Concat(Routes.GroupBy(each => each.Name, each => each.Route.Figures!.HighWatermark).Where(ends => ends.Distinct().Count() > 1)
+            .Concat(Routes.GroupBy(each => each.Name, each => each.Route.Metrics!.HighWatermark).Where(ends => ends.Distinct().Count() > 1)
                 .Select(ends => $"{ends.Key} shows the high watermarks {string.Join(", ", ends)}"));
 
     private async Task<bool> ExpectAsync(string when, TimeSpan limit, Func<IEnumerable<string>> violations)
@@ -110,7 +110,7 @@ internal sealed class IdleReplicas(int seed, int nodeCount, Trace trace) : Clust
                 }
 
                 var replica = (PartitionRef)route.Actor;
-                if (replica.IsAsleep)
+                if (replica.IsPassivated)
                 {
                     _passivated.Add(replica);
                 }

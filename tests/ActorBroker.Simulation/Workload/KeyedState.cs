@@ -25,9 +25,9 @@ internal sealed class KeyedState(VirtualWorld world, BrokerClient client)
     }));
 
     /// <summary>Writes sequentially until the run ends.</summary>
-    public async Task WriteAsync(Func<bool> isEnding, TimeSpan patience)
+    public async Task WriteAsync(Func<bool> isEnding, TimeSpan timeout)
     {
-        await using var producer = client.CreateProducer(new ProducerOptions<string, string?> { DeliveryTimeout = patience });
+        await using var producer = client.CreateProducer(new ProducerOptions<string, string?> { DeliveryTimeout = timeout });
         for (var number = 0; !isEnding(); number++)
         {
             var key = $"k{world.Random.Next(Keys)}";

@@ -9,18 +9,18 @@ internal sealed class Ledger(VirtualWorld world, BrokerClient client)
 {
     private const string Topic = "ledger";
     private const int Members = 2;
-    private static readonly TimeSpan LifeMax = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MemberLifetimeMax = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     private bool _isComplete;
 
     public Task CreateAsync(int replicas) => client.Admin.CreateTopicAsync(new NewTopic(Topic, 1, replicas));
 
-    public Task WriteAsync(TimeSpan patience) => Task.WhenAll(Enumerable.Range(0, Members).Select(async member =>
+    public Task WriteAsync(TimeSpan timeout) => Task.WhenAll(Enumerable.Range(0, Members).Select(async member =>
     {
-        for (var life = 0; !_isComplete; life++)
+        for (var incarnation = 0; !_isComplete; incarnation++)
         {
-            await WorkAsync(member, life, patience);
+            await WorkAsync(member, incarnation, timeout);
         }
     }));
 
@@ -39,7 +39,7 @@ internal sealed class Ledger(VirtualWorld world, BrokerClient client)
             .. found.CountBy(record => record).Where(each => each.Value > 1).Select(each => $"record {each.Key} of the accounts is {each.Value} times in the ledger")];
     }
 
-    private async Task WorkAsync(int member, int life, TimeSpan patience)
+    private async Task WorkAsync(int member, int incarnation, TimeSpan timeout)
     {
         await using var consumer = client.CreateConsumer(new ConsumerOptions<string, string>
         {
@@ -55,16 +55,16 @@ internal sealed class Ledger(VirtualWorld world, BrokerClient client)
         {
             TransactionalId = $"{Topic}-{member}",
             TransactionTimeout = TimeSpan.FromSeconds(10),
-            DeliveryTimeout = patience,
+            DeliveryTimeout = timeout,
         });
-        using var end = new CancellationTokenSource(world.UpTo(LifeMax), client.Cluster.Clock);
+        using var end = new CancellationTokenSource(world.UpTo(MemberLifetimeMax), client.Cluster.Clock);
         try
         {
             await producer.TransformAsync(consumer, record => [new(Topic, record.Key, $"{record.Partition}:{record.Offset}")], end.Token);
         }
         catch (Exception over) when (over is OperationCanceledException or BrokerException)
         {
-            world.Note($"{Topic}-{member}", $"life {life} ends: {over.Message}");
+            world.Note($"{Topic}-{member}", $"life {incarnation} ends: {over.Message}");
         }
     }
 

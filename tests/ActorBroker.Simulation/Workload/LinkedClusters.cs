@@ -87,7 +87,7 @@ internal sealed class LinkedClusters(int seed, int nodeCount, Trace trace) : Clu
         var gossip = new Gossip(World, Network);
         var bucket = IsTiered ? new VirtualBucket(World) : null;
         _standby = [.. Enumerable.Range(101, 3)
-            .Select(id => new Node(World, Network, gossip, new NodeId(id), Settings, Lie.None) { Bucket = bucket })];
+            .Select(id => new Node(World, Network, gossip, new NodeId(id), Settings, InjectedBug.None) { Bucket = bucket })];
         Array.ForEach(_standby, node => node.Start());
         gossip.Begin(_standby);
         await Task.WhenAll(_standby.Select(node => node.ReadyAsync()));

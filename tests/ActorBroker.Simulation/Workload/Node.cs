@@ -13,18 +13,18 @@ namespace ActorBroker.Simulation.Workload;
 
 /// <summary>A broker, and a disk that outlives its processes.</summary>
 /// <param name="settings">HOCON; wins over the defaults.</param>
-internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip gossip, NodeId id, string settings, Lie lie)
+internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip gossip, NodeId id, string settings, InjectedBug bug)
 {
     public const int Port = 9092;
     public const string PartitionsFolder = $"{DataFolder}/partitions";
     private const string DataFolder = "/data";
     private static readonly TimeSpan StartAgain = TimeSpan.FromSeconds(1);
     private IActorRef _broker = ActorRefs.Nobody;
-    private int _lives;
+    private int _startCount;
     private int _folders;
     private int _ids;
 
-    private LyingDisk? _lies;
+    private DiskBugInjector? _diskBugs;
 
     public NodeId Id { get; } = id;
 
@@ -80,12 +80,12 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         var config = NodeConfig.Build(new BrokerNodeOptions { Config = hocon, NodeId = Id.Value });
         var read = BrokerSettings.Read(config);
         var machine = Machine.Start(
-            world, $"{Host}.{++_lives}", NodeConfig.SystemName, config, typeof(RemoteProvider).AssemblyQualifiedName!, _ => [new RemoteSetup(world, network, Host)]);
+            world, $"{Host}.{++_startCount}", NodeConfig.SystemName, config, typeof(RemoteProvider).AssemblyQualifiedName!, _ => [new RemoteSetup(world, network, Host)]);
         (Machine, machine.ClockStep) = (machine, ClockStep);
         network.Up(Host, machine);
         Disk.Clock = machine.Clock;
-        _lies ??= new LyingDisk(Disk, DataFolder, lie);
-        _lies.Begin();
+        _diskBugs ??= new DiskBugInjector(Disk, DataFolder, bug);
+        _diskBugs.Begin();
         var storage = new NodeStorage(Disk, DataFolder, ClusterClock.Open(machine.Clock, read.Clock, Disk, DataFolder))
         {
             Bucket = new NodeBucket(read.ObjectStore, Disk, DataFolder, machine.Clock, Bucket?.For(machine)),
@@ -109,8 +109,8 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         var views = new NodeViews(Metadata, Directory, null);
         var secret = new byte[PeerKey.Bytes];
         world.Random.NextBytes(secret);
-        var identity = new PeerIdentity(Id.Value, new PeerKey(secret), [new PeerPlace(Host.Name, Port)], new HostNetwork(network, Host));
-        var surroundings = new NodeSurroundings(gossip.MembersOf(this), identity, new Random(world.Random.Next()), NewId);
+        var identity = new PeerIdentity(Id.Value, new PeerKey(secret), [new PeerEndpoint(Host.Name, Port)], new HostNetwork(network, Host));
+        var surroundings = new NodeEnvironment(gossip.MembersOf(this), identity, new Random(world.Random.Next()), NewId);
         _broker = machine.System.ActorOf(Props.Create(() => new BrokerActor(read, storage, listeners, image, views, surroundings)), "broker");
         _ = WatchAsync(machine);
     }
@@ -177,7 +177,7 @@ internal sealed class Node(VirtualWorld world, VirtualNetwork network, Gossip go
         Machine?.Stop();
         Machine = null;
         Disk.Crash(kind, world.Random);
-        _lies!.Forget();
+        _diskBugs!.Forget();
     }
 
     /// <summary>A node stops itself if it cannot start or was removed from the cluster.</summary>

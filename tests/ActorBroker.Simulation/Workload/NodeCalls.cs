@@ -9,7 +9,7 @@ namespace ActorBroker.Simulation.Workload;
 internal sealed class NodeCalls(VirtualWorld world, IBrokerNetwork network, int nodeCount)
 {
     /// <summary>The timeout for connecting and for each response.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(3);
 
     public int AnyNode() => world.Random.Next(nodeCount) + 1;
 
@@ -17,7 +17,7 @@ internal sealed class NodeCalls(VirtualWorld world, IBrokerNetwork network, int 
     public async Task<KafkaConnection?> TryConnectAsync(int node)
     {
         using var end = new CancellationTokenSource();
-        world.After(Patience, null, () => End(end));
+        world.After(TimeLimit, null, () => End(end));
         try
         {
             return await KafkaConnection.OpenAsync(network, new BrokerAddress($"node-{node}", Node.Port), "wire", ClientSecurity.None, end.Token);
@@ -34,8 +34,8 @@ internal sealed class NodeCalls(VirtualWorld world, IBrokerNetwork network, int 
     {
         try
         {
-            var answer = connection.AskAsync<T>(request);
-            return await Task.WhenAny(answer, world.Pause(Patience)) == answer ? await answer : null;
+            var response = connection.RequestAsync<T>(request);
+            return await Task.WhenAny(response, world.Pause(TimeLimit)) == response ? await response : null;
         }
         catch (ConnectionLostException)
         {

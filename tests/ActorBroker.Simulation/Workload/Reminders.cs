@@ -41,22 +41,22 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
     public IEnumerable<string> Problems => _problems.Concat(_all.Where(each => each.Value is { IsExpected: true, Seen: 0 }).Select(each => $"{each.Key} was acknowledged, and never came"))
         .Concat(_all.Where(each => each.Value is { IsExpected: false, Seen: > 0 }).Select(each => $"{each.Key} was cancelled or aborted, and came")).Take(10);
 
-    public async Task StartAsync(int replicas, TimeSpan patience)
+    public async Task StartAsync(int replicas, TimeSpan timeout)
     {
         var settings = new Dictionary<string, string> { ["segment.ms"] = "1000", ["min.cleanable.dirty.ratio"] = "0", ["delete.retention.ms"] = "1000" };
         settings["cleanup.policy"] = IsCompacted ? "compact" : "delete";
         await client.Admin.CreateTopicAsync(new NewTopic(Topic, 1, replicas, settings));
         await client.Admin.CreateTopicAsync(new NewTopic(DeadLetters, 1, replicas));
         await client.Admin.CreateTopicAsync(new NewTopic(Retry, 1, replicas, new Dictionary<string, string> { [DeliverySettingNames.RetryDelays] = "200ms,700ms" }));
-        _producer = client.CreateProducer(new ProducerOptions<string, string> { DeliveryTimeout = patience });
+        _producer = client.CreateProducer(new ProducerOptions<string, string> { DeliveryTimeout = timeout });
         _ = ReadAsync();
     }
 
     /// <summary>Writes until the run ends. The clocks are correct again on return.</summary>
-    /// <param name="mayMove">Whether replicas may be reassigned.</param>
-    public async Task WriteAsync(Func<bool> isEnding, bool mayMove)
+    /// <param name="mayReassign">Whether replicas may be reassigned.</param>
+    public async Task WriteAsync(Func<bool> isEnding, bool mayReassign)
     {
-        var others = Task.WhenAll(WriteInTransactionsAsync(isEnding), ChangeAsync(isEnding, mayMove));
+        var others = Task.WhenAll(WriteInTransactionsAsync(isEnding), ChangeAsync(isEnding, mayReassign));
         for (var number = 0; !isEnding(); number++)
         {
             var (name, delay) = ($"r{number}", TimeSpan.FromMilliseconds((long)world.UpTo(DelayMax).TotalMilliseconds));
@@ -141,7 +141,7 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
     }
 
     /// <summary>Steps clocks, deletes consumed records and reassigns replicas.</summary>
-    private async Task ChangeAsync(Func<bool> isEnding, bool mayMove)
+    private async Task ChangeAsync(Func<bool> isEnding, bool mayReassign)
     {
         for (; !isEnding(); await world.Pause(world.UpTo(ChangePauseMax)))
         {
@@ -155,7 +155,7 @@ internal sealed class Reminders(VirtualWorld world, BrokerClient client, IReadOn
             var moved = new TopicPartition(world.Random.GetItems([Topic, Topic, Retry, DeadLetters], 1)[0], 0);
             try
             {
-                await (mayMove && world.Random.Next(2) == 0 ? client.Admin.MovePartitionsAsync([moved], ids[..world.Random.Next(2, Math.Min(ids.Length, 3) + 1)])
+                await (mayReassign && world.Random.Next(2) == 0 ? client.Admin.MovePartitionsAsync([moved], ids[..world.Random.Next(2, Math.Min(ids.Length, 3) + 1)])
                     : IsCompacted ? Task.CompletedTask
                     : client.Admin.DeleteRecordsAsync(new TopicPartition(Topic, 0), _read));
             }

@@ -50,7 +50,7 @@ internal sealed class ShareGroups(int seed, int nodeCount, Trace trace) : Cluste
         _checker.CalmUntil = World.Now;
         var disturbing = DisturbAsync(hosts);
         var faults = new Faults(World, Network, Nodes, true, mayLoseFolder: false, () => Task.FromResult(0), _ => Task.CompletedTask);
-        await faults.HappenAsync(TimeSpan.FromSeconds(40));
+        await faults.InjectAsync(TimeSpan.FromSeconds(40));
         (_faults, _isEnding) = (faults.Count, true);
         await Task.WhenAll(producing, disturbing);
 

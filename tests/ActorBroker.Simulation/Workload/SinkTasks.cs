@@ -43,7 +43,7 @@ internal sealed class SinkTasks(int seed, int nodeCount, Trace trace) : ClusterS
         }
 
         var faults = new Faults(World, Network, Nodes, true, mayLoseFolder: false, () => Task.FromResult(0), _ => Task.CompletedTask);
-        await LoadAsync(() => Task.WhenAll(faults.HappenAsync(TimeSpan.FromSeconds(40)), DisturbAsync(catalog, hosts)));
+        await LoadAsync(() => Task.WhenAll(faults.InjectAsync(TimeSpan.FromSeconds(40)), DisturbAsync(catalog, hosts)));
         await CheckOffsetsAsync(new(catalog.PositionsOf(SinkWith(1)).Name, 0));
     }
 

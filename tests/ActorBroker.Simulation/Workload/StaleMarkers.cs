@@ -35,12 +35,12 @@ internal sealed class StaleMarkers(int seed, int nodeCount, Trace trace) : Clust
         await AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = _group }, it => it.ErrorCode);
         await AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = _transactionalId, KeyType = 1 }, it => it.ErrorCode);
         var (begun, coordinator) = await AskAsync<InitProducerIdResponse>(
-            new InitProducerIdRequest { TransactionalId = _transactionalId, TransactionTimeoutMs = 600_000 }, answer => answer.ErrorCode);
+            new InitProducerIdRequest { TransactionalId = _transactionalId, TransactionTimeoutMs = 600_000 }, response => response.ErrorCode);
         _producer = (begun.ProducerId, begun.ProducerEpoch);
 
         await SendOffsetAsync(1);
         var stalled = coordinator.Machine!;
-        Observe<TellPartitions>(_ => stalled.Pause());
+        Observe<WriteMarkers>(_ => stalled.Pause());
         await EndAsync(firstCommits);
 
         await SendOffsetAsync(2);
@@ -51,7 +51,7 @@ internal sealed class StaleMarkers(int seed, int nodeCount, Trace trace) : Clust
 
         var (fetched, _) = await AskAsync<OffsetFetchResponse>(
             new OffsetFetchRequest { GroupId = _group, RequireStable = true, Topics = [new() { Name = Topic, PartitionIndexes = [0] }] },
-            answer => answer.Topics[0].Partitions[0].ErrorCode);
+            response => response.Topics[0].Partitions[0].ErrorCode);
         var (actual, expected) = (fetched.Topics[0].Partitions[0].CommittedOffset, firstCommits ? 1 : 2);
         if (actual != expected)
         {
@@ -59,7 +59,7 @@ internal sealed class StaleMarkers(int seed, int nodeCount, Trace trace) : Clust
         }
     }
 
-    private void Observe<T>(Action<T> observer) => World.Hear = message =>
+    private void Observe<T>(Action<T> observer) => World.Intercept = message =>
     {
         if (message is T observed)
         {
@@ -79,19 +79,19 @@ internal sealed class StaleMarkers(int seed, int nodeCount, Trace trace) : Clust
             ProducerEpoch = _producer.Epoch,
             Topics = [new() { Name = Topic, Partitions = [new() { CommittedOffset = offset }] }],
         };
-        await AskAsync<TxnOffsetCommitResponse>(request, answer => answer.Topics[0].Partitions[0].ErrorCode);
+        await AskAsync<TxnOffsetCommitResponse>(request, response => response.Topics[0].Partitions[0].ErrorCode);
     }
 
     private async Task EndAsync(bool commits)
     {
         var request = new EndTxnRequest { TransactionalId = _transactionalId, Committed = commits };
         (request.ProducerId, request.ProducerEpoch) = _producer;
-        var (ended, _) = await AskAsync<EndTxnResponse>(request, answer => answer.ErrorCode);
+        var (ended, _) = await AskAsync<EndTxnResponse>(request, response => response.ErrorCode);
         _producer = (ended.ProducerId, ended.ProducerEpoch);
     }
 
     /// <summary>Tries the running nodes until one accepts the request.</summary>
-    private async Task<(T Answer, Node Node)> AskAsync<T>(IRequest request, Func<T, short> errorOf)
+    private async Task<(T Response, Node Node)> AskAsync<T>(IRequest request, Func<T, short> errorOf)
         where T : class, IResponse
     {
         for (var end = World.Now + TimeSpan.FromMinutes(1); World.Now < end; await World.Pause(TimeSpan.FromMilliseconds(50)))
@@ -100,10 +100,10 @@ internal sealed class StaleMarkers(int seed, int nodeCount, Trace trace) : Clust
             {
                 using var connection = await Calls.TryConnectAsync(node.Id.Value);
                 var call = connection is null ? Task.FromResult<T?>(null) : Calls.TryAskAsync<T>(connection, request);
-                await WithinAsync(NodeCalls.Patience, () => call.IsCompleted || node.Machine is { IsPaused: true });
-                if (call.IsCompleted && await call is { } answer && errorOf(answer) == 0)
+                await WithinAsync(NodeCalls.TimeLimit, () => call.IsCompleted || node.Machine is { IsPaused: true });
+                if (call.IsCompleted && await call is { } response && errorOf(response) == 0)
                 {
-                    return (answer, node);
+                    return (response, node);
                 }
             }
         }

@@ -25,7 +25,7 @@ internal sealed class TableWriters(int seed, int nodeCount, Trace trace) : Clust
     private const string Events = "events", State = "state", Ledger = "ledger";
     private const int PartitionCount = 2, KeyCount = 60;
     private readonly bool _tiersTables = seed % 2 == 0;
-    private TableSite _reader = null!;
+    private TableContext _reader = null!;
     private int _numbers;
     private int _machines;
     private int _committed;
@@ -37,7 +37,7 @@ internal sealed class TableWriters(int seed, int nodeCount, Trace trace) : Clust
     {
         var catalog = new ConnectorCatalog(Client);
         var store = new MemoryObjectStore(Machine.Start(World, "store", "store", Config.Empty, "local", _ => []).Clock);
-        _reader = new TableSite(store);
+        _reader = new TableContext(store);
         await Client.Admin.EnsureTopicAsync(new NewTopic(Ledger, 1));
         TopicDescription[] topics = [await CreateAsync(Events, "delete"), await CreateAsync(State, "compact")];
         await TableConnector.EnsureAsync(catalog, topics.Select(topic => (topic.Name, topic.Id)), default);
@@ -54,7 +54,7 @@ internal sealed class TableWriters(int seed, int nodeCount, Trace trace) : Clust
 
         store.Faults = MemoryObjectStore.RandomFaults(World.Random, TimeSpan.FromMilliseconds(200), 0.01, 0.01);
         var faults = new Faults(World, Network, Nodes, true, mayLoseFolder: false, () => Task.FromResult(0), _ => Task.CompletedTask);
-        await ProduceAsync(Task.WhenAll(faults.HappenAsync(TimeSpan.FromSeconds(40)), DisturbAsync(hosts)));
+        await ProduceAsync(Task.WhenAll(faults.InjectAsync(TimeSpan.FromSeconds(40)), DisturbAsync(hosts)));
 
         // Retention and compaction get time to remove what the tables have missed.
         store.Faults = (_, _) => new(TimeSpan.Zero, ObjectOutcome.Fails);
@@ -196,7 +196,7 @@ internal sealed class TableWriters(int seed, int nodeCount, Trace trace) : Clust
             [new ClientSetup(new HostNetwork(Network, host), started.Clock) { NewId = NewId }]);
         Network.Up(host, machine);
         var options = new ConnectOptions { Worker = host.Name, Clock = machine.Clock, BackoffMax = TimeSpan.FromSeconds(2) };
-        _ = ConnectWorker.Start(machine.System, TableConnector.AddTo(options, new TableSite(_reader.Store) { NewId = NewId }));
+        _ = ConnectWorker.Start(machine.System, TableConnector.AddTo(options, new TableContext(_reader.Store) { NewId = NewId }));
 
         Guid NewId() => new(++ids, (short)number, 0, new byte[8]);
     }

@@ -14,7 +14,7 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
     private const string Windows = "windows";
     private const string Pairs = "pairs";
     private const int Members = 2;
-    private static readonly TimeSpan LifeMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan MemberLifetimeMax = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private readonly Topology _topology = Build();
     private readonly List<string> _problems = [];
@@ -39,9 +39,9 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
 
     private Task CountAsync() => Task.WhenAll(Enumerable.Range(0, Members).Select(async member =>
     {
-        for (var life = 0; !_isComplete; life++)
+        for (var incarnation = 0; !_isComplete; incarnation++)
         {
-            await RunAsync(member, life);
+            await RunAsync(member, incarnation);
         }
     }));
 
@@ -84,21 +84,21 @@ internal sealed class Tally(VirtualWorld world, BrokerClient client, ActorSystem
         return topology;
     }
 
-    private async Task RunAsync(int member, int life)
+    private async Task RunAsync(int member, int incarnation)
     {
-        using var end = new CancellationTokenSource(world.UpTo(LifeMax), client.Cluster.Clock);
+        using var end = new CancellationTokenSource(world.UpTo(MemberLifetimeMax), client.Cluster.Clock);
         try
         {
             await _topology.RunAsync(system, new StreamOptions { InstanceId = $"member-{member}", Clock = client.Cluster.Clock, IsStandby = member == 0 }, end.Token);
         }
         catch (BrokerException over)
         {
-            world.Note($"{Name}-{member}", $"life {life} ends: {over.Message}");
+            world.Note($"{Name}-{member}", $"life {incarnation} ends: {over.Message}");
             await world.Pause(Pause);
         }
         catch (Exception broken) when (broken is StreamException or InvalidOperationException)
         {
-            _problems.Add($"member {member} of {Name} has ended in life {life}: {broken}");
+            _problems.Add($"member {member} of {Name} has ended in life {incarnation}: {broken}");
         }
     }
 

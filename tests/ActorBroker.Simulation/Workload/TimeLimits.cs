@@ -32,7 +32,7 @@ internal sealed class TimeLimits(int seed, int nodeCount, Trace trace) : IScenar
 
     public IReadOnlyList<string> Problems => _problems;
 
-    public void Run(TimeSpan patience) => _world.Run(MeasureAsync, _problems, patience);
+    public void Run(TimeSpan timeout) => _world.Run(MeasureAsync, _problems, timeout);
 
     public override string ToString() => $"seed {seed}: {string.Join(", ", _times)}, {_problems.Count} problems";
 
@@ -40,7 +40,7 @@ internal sealed class TimeLimits(int seed, int nodeCount, Trace trace) : IScenar
     {
         var network = new VirtualNetwork(_world);
         var gossip = new Gossip(_world, network);
-        Node[] nodes = [.. Enumerable.Range(1, nodeCount).Select(id => new Node(_world, network, gossip, new NodeId(id), "", Lie.None))];
+        Node[] nodes = [.. Enumerable.Range(1, nodeCount).Select(id => new Node(_world, network, gossip, new NodeId(id), "", InjectedBug.None))];
         var (_, client) = ClientHost.Start(_world, network, nodes);
         await WithinAsync(StartUpMax, "start-up to the first topic", async () =>
         {

@@ -24,26 +24,26 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
     private const int SleepsOneIn = 50;
     private const int DiesOneIn = 4;
 
-    /// <summary>Longer than <see cref="NodeCalls.Patience"/>, so a member that gets a response is still in the group.</summary>
+    /// <summary>Longer than <see cref="NodeCalls.TimeLimit"/>, so a member that gets a response is still in the group.</summary>
     private static readonly TimeSpan SessionTimeout = TimeSpan.FromSeconds(4);
     private static readonly TimeSpan RebalanceTimeout = TimeSpan.FromMinutes(5);    // no revocation takes this long
-    private static readonly TimeSpan LifeMax = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan MemberLifetimeMax = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan SearchPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(500);
 
     private readonly List<Member> _members = [];
     private readonly Dictionary<(int Partition, int Epoch), Member> _owners = [];
     private readonly long[] _committed = new long[Partitions];
-    private readonly long[] _asked = new long[Partitions];    // the highest offset that any member tried to commit
+    private readonly long[] _highestRequested = new long[Partitions];    // the highest offset that any member tried to commit
     private readonly List<string> _problems = [];
     private bool _isOver;
     private Guid _topicId;
 
     public async Task ComeAndGoAsync() => await Task.WhenAll(Enumerable.Range(0, Places).Select(async place =>
     {
-        for (var life = 0; !_isOver; life++)
+        for (var incarnation = 0; !_isOver; incarnation++)
         {
-            var member = new Member($"{Group}-{place}-{life}");
+            var member = new Member($"{Group}-{place}-{incarnation}");
             _members.Add(member);
             await LiveAsync(member);
         }
@@ -71,7 +71,7 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
     private async Task LiveAsync(Member member)
     {
         var dies = world.Random.Next(DiesOneIn) == 0;    // without leaving the group
-        for (var end = world.Now + world.UpTo(LifeMax); !member.HasLeft; await world.Pause(SearchPause))
+        for (var end = world.Now + world.UpTo(MemberLifetimeMax); !member.HasLeft; await world.Pause(SearchPause))
         {
             using var connection = await calls.TryConnectAsync(calls.AnyNode());
             while (connection is not null && !member.HasLeft && await WorkAsync(connection, member))
@@ -99,7 +99,7 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
         }
 
         // A member that stalled for too long does not know yet that it was removed.
-        var isThere = member.Owned.ContainsValue(null) ? await FindPositionsAsync(connection, member)
+        var isThere = member.Owned.ContainsValue(null) ? await FetchOffsetsAsync(connection, member)
             : member.Owned.Count == 0 || (IsAlive(member) && world.Random.Next(CommitsOneIn) > 0) || await CommitAsync(connection, member);
         if (!isThere || !await BeatAsync(connection, member))
         {
@@ -119,17 +119,17 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
     private async Task<bool> BeatAsync(KafkaConnection connection, Member member)
     {
         var sentAt = world.Now;
-        var answer = await calls.TryAskAsync<ConsumerGroupHeartbeatResponse>(connection, new ConsumerGroupHeartbeatRequest
+        var response = await calls.TryAskAsync<ConsumerGroupHeartbeatResponse>(connection, new ConsumerGroupHeartbeatRequest
         {
             GroupId = Group,
             MemberId = member.Id,
             MemberEpoch = member.Epoch,
             TopicPartitions = member.Owned.Count == 0 ? [] : [new() { TopicId = _topicId, Partitions = [.. member.Owned.Keys] }],
-            RebalanceTimeoutMs = member.IsHeard ? -1 : (int)RebalanceTimeout.TotalMilliseconds,
-            SubscribedTopicNames = member.IsHeard ? null : [Topic],
+            RebalanceTimeoutMs = member.IsAcknowledged ? -1 : (int)RebalanceTimeout.TotalMilliseconds,
+            SubscribedTopicNames = member.IsAcknowledged ? null : [Topic],
         });
-        member.IsHeard = answer is { ErrorCode: 0 };
-        switch ((ErrorCode?)answer?.ErrorCode)
+        member.IsAcknowledged = response is { ErrorCode: 0 };
+        switch ((ErrorCode?)response?.ErrorCode)
         {
             case ErrorCode.None:
                 break;
@@ -140,8 +140,8 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
             case ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress or ErrorCode.KafkaStorageError:
                 return false;
             default:
-                world.Note(member.Id, $"has to join: {(ErrorCode)answer.ErrorCode}");
-                if ((ErrorCode)answer.ErrorCode == ErrorCode.GroupIdNotFound && Array.TrueForAll(_committed, offset => offset == 0))
+                world.Note(member.Id, $"has to join: {(ErrorCode)response.ErrorCode}");
+                if ((ErrorCode)response.ErrorCode == ErrorCode.GroupIdNotFound && Array.TrueForAll(_committed, offset => offset == 0))
                 {
                     _owners.Clear();    // an empty group without committed offsets expires, and the next one starts at epoch 1
                 }
@@ -153,8 +153,8 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
         }
 
         member.HasLeft = member.IsLeaving;
-        (member.Epoch, member.HeardAt, member.Interval) = (answer.MemberEpoch, sentAt, TimeSpan.FromMilliseconds(answer.HeartbeatIntervalMs));
-        if (answer.Assignment is { } assignment)
+        (member.Epoch, member.AcknowledgedAt, member.Interval) = (response.MemberEpoch, sentAt, TimeSpan.FromMilliseconds(response.HeartbeatIntervalMs));
+        if (response.Assignment is { } assignment)
         {
             _topicId = assignment.TopicPartitions is [var only] ? only.TopicId : _topicId;
             member.Assigned = [.. assignment.TopicPartitions.SelectMany(each => each.Partitions)];
@@ -184,20 +184,20 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
         }
     }
 
-    private bool IsAlive(Member member) => member.HeardAt + SessionTimeout > world.Now;
+    private bool IsAlive(Member member) => member.AcknowledgedAt + SessionTimeout > world.Now;
 
-    private async Task<bool> FindPositionsAsync(KafkaConnection connection, Member member)
+    private async Task<bool> FetchOffsetsAsync(KafkaConnection connection, Member member)
     {
-        var answer = await calls.TryAskAsync<OffsetFetchResponse>(
+        var response = await calls.TryAskAsync<OffsetFetchResponse>(
             connection, new OffsetFetchRequest { GroupId = Group, Topics = [new() { Name = Topic, PartitionIndexes = [.. member.Owned.Keys] }] });
-        foreach (var partition in answer is { ErrorCode: 0 } ? answer.Topics.SelectMany(each => each.Partitions) : [])
+        foreach (var partition in response is { ErrorCode: 0 } ? response.Topics.SelectMany(each => each.Partitions) : [])
         {
             var position = Math.Max(partition.CommittedOffset, 0);    // −1: no committed offset
             Check(partition.PartitionIndex, position, _committed[partition.PartitionIndex]);
             member.Owned[partition.PartitionIndex] = position;
         }
 
-        return answer is { ErrorCode: 0 };
+        return response is { ErrorCode: 0 };
     }
 
     private async Task<bool> CommitAsync(KafkaConnection connection, Member member)
@@ -205,10 +205,10 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
         var positions = member.Owned.ToDictionary(each => each.Key, each => each.Value!.Value + world.Random.Next(1, PositionsPerCommitMax));
         foreach (var (partition, position) in positions)
         {
-            _asked[partition] = Math.Max(_asked[partition], position);
+            _highestRequested[partition] = Math.Max(_highestRequested[partition], position);
         }
 
-        var answer = await calls.TryAskAsync<OffsetCommitResponse>(connection, new OffsetCommitRequest
+        var response = await calls.TryAskAsync<OffsetCommitResponse>(connection, new OffsetCommitRequest
         {
             GroupId = Group,
             MemberId = member.Id,
@@ -222,27 +222,27 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
                 },
             ],
         });
-        foreach (var partition in (answer?.Topics ?? []).SelectMany(each => each.Partitions).Where(each => each.ErrorCode == 0).Select(each => each.PartitionIndex))
+        foreach (var partition in (response?.Topics ?? []).SelectMany(each => each.Partitions).Where(each => each.ErrorCode == 0).Select(each => each.PartitionIndex))
         {
             Check(partition, positions[partition], _committed[partition]);
             member.Owned[partition] = _committed[partition] = positions[partition];
         }
 
-        if (answer is null)
+        if (response is null)
         {
             member.Leave();    // as after a heartbeat without a response
         }
 
-        return answer is not null;
+        return response is not null;
     }
 
     /// <param name="position">The group's current committed offset.</param>
     /// <param name="committed">An offset whose commit was acknowledged earlier.</param>
     private void Check(int partition, long position, long committed)
     {
-        if (position < committed || position > _asked[partition])
+        if (position < committed || position > _highestRequested[partition])
         {
-            _problems.Add($"the workers' position in partition {partition} is {position}, after {committed} was committed, and nobody has asked for more than {_asked[partition]}");
+            _problems.Add($"the workers' position in partition {partition} is {position}, after {committed} was committed, and nobody has asked for more than {_highestRequested[partition]}");
         }
     }
 
@@ -255,10 +255,10 @@ internal sealed class Workers(VirtualWorld world, BrokerClient client, NodeCalls
         public int Epoch { get; set; }
 
         /// <summary>Whether the last request got a response. If not, the next one repeats all fields.</summary>
-        public bool IsHeard { get; set; }
+        public bool IsAcknowledged { get; set; }
 
         /// <summary>When the last request that got a response was sent.</summary>
-        public TimeSpan HeardAt { get; set; }
+        public TimeSpan AcknowledgedAt { get; set; }
 
         public TimeSpan Interval { get; set; }
 

@@ -52,11 +52,11 @@ internal sealed class VirtualDispatcher : MessageDispatcher
         if (_machine.IsUp)
         {
             var path = _names.GetValueOrDefault(cell.Mailbox!) ?? cell.Self.Path.ToStringWithoutAddress();
-            _machine.World.Note(_machine.Name, path, envelope.Message is ReplicaMail mail ? mail.Message : envelope.Message.GetType());
+            _machine.World.Note(_machine.Name, path, envelope.Message is ReplicaEnvelope message ? message.Message : envelope.Message.GetType());
             _machine.World.Observe?.Invoke(path, envelope.Message);
-            if (_machine.World.Hear(envelope.Message) is { } heard)
+            if (_machine.World.Intercept(envelope.Message) is { } delivered)
             {
-                base.Dispatch(cell, heard == envelope.Message ? envelope : new Envelope(heard, envelope.Sender));
+                base.Dispatch(cell, delivered == envelope.Message ? envelope : new Envelope(delivered, envelope.Sender));
             }
         }
     }

@@ -33,7 +33,7 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
     public long Steps { get; private set; }
 
     /// <summary>Rewrites a message before delivery. Null drops it.</summary>
-    public Func<object, object?> Hear { get; set; } = told => told;
+    public Func<object, object?> Intercept { get; set; } = message => message;
 
     /// <summary>Sees every message, with the path of its recipient.</summary>
     public Action<string, object>? Observe { get; set; }
@@ -70,15 +70,15 @@ internal sealed class VirtualWorld(int seed, Trace trace) : IThreadPoolWorkItem
 
     /// <summary>Runs until the scenario has ended.</summary>
     /// <param name="problems">Gets what the scenario throws.</param>
-    /// <param name="patience">The wall-clock timeout, after which the code that blocks the only thread is reported.</param>
-    public void Run(Func<Task> scenario, ICollection<string> problems, TimeSpan patience)
+    /// <param name="timeout">The wall-clock timeout, after which the code that blocks the only thread is reported.</param>
+    public void Run(Func<Task> scenario, ICollection<string> problems, TimeSpan timeout)
     {
         using var ended = new ManualResetEventSlim();
         (_start, _end) = (() => _ = PlayAsync(scenario, problems), ended.Set);
         ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
-        if (!ended.Wait(patience))
+        if (!ended.Wait(timeout))
         {
-            throw new TimeoutException($"No end after {patience}, {Steps} steps and {Now} of virtual time. The last to run was {_last}: does it block?");
+            throw new TimeoutException($"No end after {timeout}, {Steps} steps and {Now} of virtual time. The last to run was {_last}: does it block?");
         }
 
         if (_failure is not null)

@@ -11,7 +11,7 @@ namespace ActorBroker.Streams.Tests.Flows;
 public sealed class CommittableTests(StreamNode node) : IClassFixture<StreamNode>
 {
     [Fact]
-    public async Task A_stream_copies_a_topic_and_stops_in_order()
+    public async Task Stream_copies_a_topic_and_stops_gracefully()
     {
         var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());
         await node.FillAsync(from, 500);
@@ -23,39 +23,39 @@ public sealed class CommittableTests(StreamNode node) : IClassFixture<StreamNode
             .ToMaterialized(node.Client.CommitSink(), Keep.Both)
             .Run(node.Materializer);
         await Eventually.TrueAsync(async () => await node.CommittedAsync("copies", from) == 500);
-        await Outcome(control.StopAsync());
-        await Outcome(committed);
+        await WithTimeout(control.StopAsync());
+        await WithTimeout(committed);
 
         Assert.Equal(Enumerable.Range(0, 500).Select(i => $"{i}"), await node.ReadAsync(to));
-        Assert.Empty((await Outcome(node.Client.Admin.DescribeGroupAsync("copies"))).Members);
+        Assert.Empty((await WithTimeout(node.Client.Admin.DescribeGroupAsync("copies"))).Members);
     }
 
     [Fact]
-    public async Task What_was_on_its_way_when_the_source_was_stopped_is_committed_before_the_consumer_leaves()
+    public async Task Records_in_flight_are_committed_before_a_stopped_consumer_leaves()
     {
         var topic = await node.NewTopicAsync();
         await node.FillAsync(topic, 3);
-        var (taken, mayGoOn) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var (taken, mayContinue) = (new TaskCompletionSource(), new TaskCompletionSource());
         var (control, _) = node.Client.CommittableSource(Group("slow"), topic)
             .SelectAsync(1, async each =>
             {
                 taken.TrySetResult();
-                await mayGoOn.Task;
+                await mayContinue.Task;
                 return each.Offset;
             })
             .ToMaterialized(node.Client.CommitSink(), Keep.Both)
             .Run(node.Materializer);
-        await Outcome(taken.Task);
+        await WithTimeout(taken.Task);
 
         var stopped = control.StopAsync();
         Assert.False(stopped.IsCompleted);
-        mayGoOn.SetResult();
-        await Outcome(stopped);
+        mayContinue.SetResult();
+        await WithTimeout(stopped);
         Assert.InRange(await node.CommittedAsync("slow", topic), 1, 3);
     }
 
     [Fact]
-    public async Task After_a_failure_the_stream_begins_again_with_what_was_not_committed()
+    public async Task Failed_stream_restarts_from_the_committed_offset()
     {
         var topic = await node.NewTopicAsync();
         await node.FillAsync(topic, 20);
@@ -77,7 +77,7 @@ public sealed class CommittableTests(StreamNode node) : IClassFixture<StreamNode
                 restarts)
             .Take(20)
             .RunWith(Sink.Ignore<string>(), node.Materializer);
-        await Outcome(running);
+        await WithTimeout(running);
         Assert.Equal(Enumerable.Range(0, 20).Select(i => $"{i}"), seen);
     }
 
@@ -95,14 +95,14 @@ public sealed class CommittableTests(StreamNode node) : IClassFixture<StreamNode
         var running = producer.TransformAsync(consumer, pairs, node.Materializer, stop.Token);
         await Eventually.TrueAsync(async () => await node.CommittedAsync("once", from) >= 100);
         await stop.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Outcome(running));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => WithTimeout(running));
 
         var values = (await node.ReadAsync(to)).SelectMany(pair => pair.Split('+')).Select(int.Parse).Order();
         Assert.Equal(Enumerable.Range(0, 100), values);
     }
 
     [Fact]
-    public void Who_commits_is_said_once()
+    public void Committable_source_requires_a_group_and_rejects_auto_commit()
     {
         Assert.Throws<ArgumentException>(() => node.Client.CommittableSource(new ConsumerOptions<string, string>(), "t"));
         Assert.Throws<ArgumentException>(() => node.Client.CommittableSource(Group("g") with { CommitMode = CommitMode.Periodic(TimeSpan.FromSeconds(1)) }, "t"));

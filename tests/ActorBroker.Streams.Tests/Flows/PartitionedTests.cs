@@ -11,12 +11,12 @@ namespace ActorBroker.Streams.Tests.Flows;
 public sealed class PartitionedTests(StreamNode node) : IClassFixture<StreamNode>
 {
     [Fact]
-    public async Task A_partition_whose_stream_is_stuck_holds_up_no_other()
+    public async Task Stalled_partition_does_not_block_the_others()
     {
         const int Each = 5000;
         var topic = await node.NewTopicAsync(2);
         await node.FillAsync(topic, 2 * Each, i => i % 2);
-        var mayGoOn = new TaskCompletionSource();
+        var mayContinue = new TaskCompletionSource();
         var seen = new ConcurrentDictionary<int, int>();
         var control = node.Client.PartitionedSource(new ConsumerOptions<string, string> { GroupId = "partitions" }, topic)
             .SelectAsync(8, partition =>
@@ -26,7 +26,7 @@ public sealed class PartitionedTests(StreamNode node) : IClassFixture<StreamNode
                     {
                         if (partition.Partition.Partition == 0)
                         {
-                            await mayGoOn.Task;
+                            await mayContinue.Task;
                         }
 
                         seen.AddOrUpdate(partition.Partition.Partition, 1, (_, count) => count + 1);
@@ -40,14 +40,14 @@ public sealed class PartitionedTests(StreamNode node) : IClassFixture<StreamNode
 
         await Eventually.TrueAsync(() => seen.GetValueOrDefault(1) == Each);
         Assert.Equal(0, seen.GetValueOrDefault(0));
-        mayGoOn.SetResult();
+        mayContinue.SetResult();
         await Eventually.TrueAsync(() => seen.GetValueOrDefault(0) == Each);
         await Eventually.TrueAsync(async () => await node.CommittedAsync("partitions", topic) == 2 * Each);
-        await Outcome(control.StopAsync());
+        await WithTimeout(control.StopAsync());
     }
 
     [Fact]
-    public async Task A_partition_that_goes_to_another_member_ends_its_source_here_and_begins_there()
+    public async Task Rebalance_moves_the_source_of_a_partition_to_its_new_owner()
     {
         var topic = await node.NewTopicAsync(4);
         await node.FillAsync(topic, 40, i => i % 4);
@@ -60,8 +60,8 @@ public sealed class PartitionedTests(StreamNode node) : IClassFixture<StreamNode
             await node.FillAsync(topic, 4, i => i % 4);
             return owners.Values.Count(owner => owner == "second") == 2;
         });
-        await Outcome(first.StopAsync());
-        await Outcome(second.StopAsync());
+        await WithTimeout(first.StopAsync());
+        await WithTimeout(second.StopAsync());
 
         SourceControl Run(string name) => node.Client.PartitionedSource(new ConsumerOptions<string, string> { GroupId = "moves" }, topic)
             .MergeMany(8, partition => partition.Records.Select(each =>

@@ -9,15 +9,15 @@ namespace ActorBroker.Streams.Tests.Flows;
 public sealed class PlainTests(StreamNode node) : IClassFixture<StreamNode>
 {
     [Fact]
-    public async Task What_a_sink_has_written_when_it_is_complete_comes_out_of_a_source_in_order()
+    public async Task Source_reads_the_records_of_a_completed_sink_in_order()
     {
         var topic = await node.NewTopicAsync();
         string[] values = [.. Enumerable.Range(0, 200).Select(i => $"{i}")];
 
-        await Outcome(Source.From(values).Select(value => new ProducerRecord<string, string>(topic, "key", value)).RunWith(node.Client.ProducerSink<string, string>(), node.Materializer));
+        await WithTimeout(Source.From(values).Select(value => new ProducerRecord<string, string>(topic, "key", value)).RunWith(node.Client.ProducerSink<string, string>(), node.Materializer));
         Assert.Equal(values, await node.ReadAsync(topic));
 
-        var read = await Outcome(node.Client.PlainSource(new ConsumerOptions<string, string> { GroupId = "plain" }, consumer => consumer.Subscribe(topic))
+        var read = await WithTimeout(node.Client.PlainSource(new ConsumerOptions<string, string> { GroupId = "plain" }, consumer => consumer.Subscribe(topic))
             .Take(values.Length).Select(record => record.Value).RunWith(Sink.Seq<string>(), node.Materializer));
         Assert.Equal(values, read);
     }

@@ -17,8 +17,8 @@ public sealed class ShareSourceTests(StreamNode node) : IClassFixture<StreamNode
         var source = node.Client.ShareSource(new ShareConsumerOptions<string, string> { GroupId = name, Topics = [name] });
 
         var (control, taken) = source.Take(4).ToMaterialized(Sink.Seq<ShareRecord<string, string>>(), Keep.Both).Run(node.Materializer);
-        (await StreamNode.Outcome(taken)).ToList().ForEach(record => record.Accept());
-        await StreamNode.Outcome(control.Ended);
+        (await StreamNode.WithTimeout(taken)).ToList().ForEach(record => record.Accept());
+        await StreamNode.WithTimeout(control.Ended);
         Assert.Equal(6, (await node.Client.Admin.ShareGroupOffsetsAsync(name)).Values.Single().Lag);
 
         using var last = new SemaphoreSlim(0);
@@ -28,8 +28,8 @@ public sealed class ShareSourceTests(StreamNode node) : IClassFixture<StreamNode
             _ = record.Record.Offset.Value == 9 ? last.Release() : 0;
         });
         (control, var done) = source.ToMaterialized(sink, Keep.Both).Run(node.Materializer);
-        await StreamNode.Outcome(last.WaitAsync());
-        await StreamNode.Outcome(Task.WhenAll(control.StopAsync(), done));
+        await StreamNode.WithTimeout(last.WaitAsync());
+        await StreamNode.WithTimeout(Task.WhenAll(control.StopAsync(), done));
         Assert.Equal(0, (await node.Client.Admin.ShareGroupOffsetsAsync(name)).Values.Single().Lag);
     }
 }

@@ -13,7 +13,7 @@ namespace ActorBroker.Streams.Tests.Peers;
 public sealed class StreamizTests(StreamNode node) : IClassFixture<StreamNode>
 {
     [Fact]
-    public async Task Its_word_count_runs()
+    public async Task Streamiz_word_count_runs_exactly_once()
     {
         var (lines, counts) = (await node.NewTopicAsync(2), await node.NewTopicAsync());
         var folder = Directory.CreateTempSubdirectory("actorbroker-streamiz-").FullName;
@@ -35,11 +35,11 @@ public sealed class StreamizTests(StreamNode node) : IClassFixture<StreamNode>
             .To(counts);
         await using (var producer = node.Client.CreateProducer<string, string>())
         {
-            await Outcome(Task.WhenAll(Enumerable.Range(0, 100).Select(i => producer.SendAsync(new(lines, $"{i}", "to be or not to be")))));
+            await WithTimeout(Task.WhenAll(Enumerable.Range(0, 100).Select(i => producer.SendAsync(new(lines, $"{i}", "to be or not to be")))));
         }
 
         var streams = new KafkaStream(builder.Build(), config);
-        await Outcome(streams.StartAsync());
+        await WithTimeout(streams.StartAsync());
         await Eventually.TrueAsync(async () => (await LastAsync()) is { Count: 4 } last && last.Values.Sum() == 600);
         streams.Dispose();
         Directory.Delete(folder, recursive: true);

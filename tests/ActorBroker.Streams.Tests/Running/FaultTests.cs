@@ -35,7 +35,7 @@ public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : ICla
         var options = new StreamOptions { CommitInterval = TimeSpan.FromMilliseconds(20), TransactionTimeout = TimeSpan.FromSeconds(1) };
         var running = topology.RunAsync(system, options, stop.Token);
         await using var producer = node.Client.CreateProducer<string, string>();
-        var felt = 0;
+        var triggered = 0;
         for (var round = 0; round < Rounds; round++)
         {
             using var fault = (round % 4) switch
@@ -44,8 +44,8 @@ public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : ICla
                 2 => node.Faults.DropAnswer(kind, times: 1, clientId: "streams"),
                 _ => null,
             };
-            await Outcome(producer.SendAsync(new(payments, $"k{round}", "p") { Timestamp = DateTimeOffset.UnixEpoch.AddMinutes(round) }));
-            await Outcome(Task.WhenAll(Enumerable.Range(0, 10).Select(i => producer.SendAsync(new(orders, $"k{round}", $"v{i}") { Timestamp = DateTimeOffset.UnixEpoch.AddMinutes(round) }))));
+            await WithTimeout(producer.SendAsync(new(payments, $"k{round}", "p") { Timestamp = DateTimeOffset.UnixEpoch.AddMinutes(round) }));
+            await WithTimeout(Task.WhenAll(Enumerable.Range(0, 10).Select(i => producer.SendAsync(new(orders, $"k{round}", $"v{i}") { Timestamp = DateTimeOffset.UnixEpoch.AddMinutes(round) }))));
             if (round % 4 == 2)
             {
                 await Eventually.TrueAsync(() => fault!.Felt > 0 || running.IsCompleted);
@@ -53,20 +53,20 @@ public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : ICla
             }
 
             await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync<string, long>(counts)).Length >= 10 * (round + 1));
-            felt += fault?.Felt ?? 0;
+            triggered += fault?.Felt ?? 0;
         }
 
         await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync(pairs)).Length >= 10 * Rounds);
         await stop.CancelAsync();
-        await Outcome(running);
-        output.WriteLine($"{felt} faults were triggered");
+        await WithTimeout(running);
+        output.WriteLine($"{triggered} faults were triggered");
         Assert.All((await node.ReadAsync<string, long>(counts)).GroupBy(count => count.Key), word => Assert.Equal(Enumerable.Range(1, Rounds).Select(count => (long)count), word.Select(count => count.Value)));
         Assert.All((await node.ReadAsync<Windowed<string>, long>(windows, topology)).GroupBy(count => count.Key), window => Assert.Equal(Enumerable.Range(1, 10).Select(count => (long)count), window.Select(count => count.Value)));
         Assert.Equal(Enumerable.Range(0, Rounds).SelectMany(round => Enumerable.Range(0, 10).Select(i => $"k{round}: v{i}+p")).Order(), (await node.ReadAsync<string, string>(pairs)).Select(pair => $"{pair.Key}: {pair.Value}").Order());
     }
 
     [Fact]
-    public async Task A_commit_that_fails_while_partitions_are_given_up_loses_nothing()
+    public async Task Commit_that_fails_during_revocation_loses_nothing()
     {
         var (orders, counts) = (await node.NewTopicAsync(2), await node.NewTopicAsync());
         using var stop = new CancellationTokenSource();
@@ -84,20 +84,20 @@ public sealed class FaultTests(StreamNode node, ITestOutputHelper output) : ICla
             await Eventually.TrueAsync(() => held.Felt > 0);
             running.Add(RunAsync(second));
             await Eventually.TrueAsync(async () => (await node.Client.Admin.DescribeGroupAsync($"giving-{orders}")).State == "Reconciling");
-            using var heard = node.Faults.Delay(ApiKey.ConsumerGroupHeartbeat, TimeSpan.FromMilliseconds(1), clientId: "first");
-            await Eventually.TrueAsync(() => heard.Felt > 1);
+            using var delayed = node.Faults.Delay(ApiKey.ConsumerGroupHeartbeat, TimeSpan.FromMilliseconds(1), clientId: "first");
+            await Eventually.TrueAsync(() => delayed.Felt > 1);
             node.Faults.Refuse(ApiKey.TxnOffsetCommit, ErrorCode.RebalanceInProgress, times: 1, clientId: "first");
         }
 
         await Eventually.TrueAsync(async () => (await node.Client.Admin.DescribeGroupAsync($"giving-{orders}")).State == "Stable");
         await OrderAsync();
-        await Eventually.TrueAsync(async () => (await node.Client.Admin.GroupOffsetsAsync($"giving-{orders}")).Values.All(position => position.Offset.Value == 3));
+        await Eventually.TrueAsync(async () => (await node.Client.Admin.GroupOffsetsAsync($"giving-{orders}")).Values.All(offset => offset.Offset.Value == 3));
         await stop.CancelAsync();
-        await Outcome(Task.WhenAll(running));
+        await WithTimeout(Task.WhenAll(running));
         await Eventually.TrueAsync(async () => (await node.ReadAsync<string, long>(counts)).Length >= 6);
         Assert.All((await node.ReadAsync<string, long>(counts)).GroupBy(count => count.Key), key => Assert.Equal([1, 2, 3], key.Select(count => count.Value)));
 
-        Task OrderAsync() => Outcome(Task.WhenAll(Enumerable.Range(0, 2).Select(number => producer.SendAsync(new(orders, $"k{number}", "book") { Partition = number }))));
+        Task OrderAsync() => WithTimeout(Task.WhenAll(Enumerable.Range(0, 2).Select(number => producer.SendAsync(new(orders, $"k{number}", "book") { Partition = number }))));
 
         Task RunAsync(ActorSystem system)
         {

@@ -13,13 +13,13 @@ namespace ActorBroker.Streams.Tests.Running;
 public sealed class KillTests(StreamNode node) : IClassFixture<StreamNode>, IDisposable
 {
     internal const string Member = "member";
-    private static readonly TimeSpan StartPatience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(2);
     private readonly string _folder = Directory.CreateTempSubdirectory("actorbroker-state-").FullName;
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task Counts_and_windows_and_joins_lose_and_double_nothing_at_any_step_of_a_commit()
+    public async Task Kill_at_any_step_of_a_commit_loses_and_duplicates_nothing()
     {
         Func<Fault>[] steps =
         [
@@ -29,9 +29,9 @@ public sealed class KillTests(StreamNode node) : IClassFixture<StreamNode>, IDis
             () => node.Faults.Drop(ApiKey.EndTxn, clientId: Member),
             () => node.Faults.DropAnswer(ApiKey.EndTxn, clientId: Member),
         ];
-        await Outcome(Task.WhenAll(((string[])["orders", "payments", "counts", "windows", "pairs"]).Select(topic => node.Client.Admin.CreateTopicAsync(new NewTopic(topic, 1)))));
+        await WithTimeout(Task.WhenAll(((string[])["orders", "payments", "counts", "windows", "pairs"]).Select(topic => node.Client.Admin.CreateTopicAsync(new NewTopic(topic, 1)))));
         await using var producer = node.Client.CreateProducer<string, string>();
-        await Outcome(producer.SendAsync(new("payments", "ann", "paid") { Timestamp = DateTimeOffset.UnixEpoch }));
+        await WithTimeout(producer.SendAsync(new("payments", "ann", "paid") { Timestamp = DateTimeOffset.UnixEpoch }));
         var orders = 0;
         foreach (var step in steps)
         {
@@ -50,15 +50,15 @@ public sealed class KillTests(StreamNode node) : IClassFixture<StreamNode>, IDis
         await OrderAsync();
         await CommittedAsync();
         await stop.CancelAsync();
-        await Outcome(running);
+        await WithTimeout(running);
         long[] each = [.. Enumerable.Range(1, orders).Select(order => (long)order)];
         Assert.Equal(each, await ResultsAsync<long>("counts"));
         Assert.Equal(each, await ResultsAsync<long>("windows"));
         Assert.Equal(each.Select(order => $"{order} paid"), await ResultsAsync<string>("pairs"));
 
-        Task OrderAsync() => Outcome(producer.SendAsync(new("orders", "ann", $"{++orders}") { Timestamp = DateTimeOffset.UnixEpoch }));
+        Task OrderAsync() => WithTimeout(producer.SendAsync(new("orders", "ann", $"{++orders}") { Timestamp = DateTimeOffset.UnixEpoch }));
 
-        Task CommittedAsync() => Eventually.TrueAsync(async () => await node.CommittedAsync("killed", "orders") == orders, StartPatience);
+        Task CommittedAsync() => Eventually.TrueAsync(async () => await node.CommittedAsync("killed", "orders") == orders, StartTimeout);
 
         async Task<IEnumerable<T>> ResultsAsync<T>(string topic) =>
             (await Eventually.GetAsync(() => node.ReadAsync<byte[], T>(topic), results => results.Length >= orders)).Select(result => result.Value);

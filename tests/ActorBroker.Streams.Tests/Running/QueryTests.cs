@@ -13,7 +13,7 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
     private static readonly NetworkCredential Reader = new("reader", "pen:cil");
 
     [Fact]
-    public async Task Any_member_answers_for_all_partitions_also_when_another_one_has_ended()
+    public async Task Any_member_serves_all_partitions_even_after_another_has_stopped()
     {
         var from = await node.NewTopicAsync(4);
         var topology = new Topology($"asked-{from}");
@@ -35,11 +35,11 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
         }
 
         await stopOther.CancelAsync();
-        await Outcome(runningOther);
+        await WithTimeout(runningOther);
         Assert.Equal(200, await CountAsync(one, counts));
         await Assert.ThrowsAsync<InvalidOperationException>(() => other.GetAsync(counts, "17"));
         await stop.CancelAsync();
-        await Outcome(running);
+        await WithTimeout(running);
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
         await using var endpoint = await StoreEndpoint.OpenAsync(
             new StreamStores { Credential = Reader }, new Topology("secured"), "127.0.0.1", port: 12_000, triesMax: 1000);
         using var http = new HttpClient { DefaultRequestHeaders = { Host = host } };
-        if (user is not null) http.DefaultRequestHeaders.Add("Authorization", BasicLogin.Write(user, password!));
+        if (user is not null) http.DefaultRequestHeaders.Add("Authorization", BasicAuth.Write(user, password!));
 
         using var response = await http.GetAsync(new Uri($"http://{endpoint.Address}/{path}"));
 
@@ -62,7 +62,7 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
     }
 
     [Fact]
-    public async Task People_ask_by_HTTP()
+    public async Task Tables_can_be_queried_over_HTTP()
     {
         var from = await node.NewTopicAsync(2);
         var topology = new Topology($"pages-{from}");
@@ -75,13 +75,13 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
         Assert.StartsWith("127.0.0.1:", stores.Address, StringComparison.Ordinal);    // the default has no credential
         foreach (var key in Enumerable.Range(0, 5))
         {
-            await Eventually.GetAsync(() => AskAsync(stores, $"stores/counted?key={key}"), count => count.Text == "4");
+            await Eventually.GetAsync(() => HttpGetAsync(stores, $"stores/counted?key={key}"), count => count.Text == "4");
         }
 
-        Assert.Equal((HttpStatusCode.OK, "[\"counted\"]"), await AskAsync(stores, "stores"));
-        Assert.Equal((HttpStatusCode.OK, "[{\"key\":1,\"value\":4},{\"key\":2,\"value\":4}]"), await AskAsync(stores, "stores/counted?from=1&limit=2"));
-        Assert.Equal((HttpStatusCode.OK, "[{\"key\":0,\"value\":4},{\"key\":1,\"value\":4}]"), await AskAsync(stores, "stores/counted?to=1"));
-        foreach (var (path, status, says) in ((string, HttpStatusCode, string)[])
+        Assert.Equal((HttpStatusCode.OK, "[\"counted\"]"), await HttpGetAsync(stores, "stores"));
+        Assert.Equal((HttpStatusCode.OK, "[{\"key\":1,\"value\":4},{\"key\":2,\"value\":4}]"), await HttpGetAsync(stores, "stores/counted?from=1&limit=2"));
+        Assert.Equal((HttpStatusCode.OK, "[{\"key\":0,\"value\":4},{\"key\":1,\"value\":4}]"), await HttpGetAsync(stores, "stores/counted?to=1"));
+        foreach (var (path, status, expectedText) in ((string, HttpStatusCode, string)[])
         [
             ("stores/counted?key=7", HttpStatusCode.NotFound, "'7'"),
             ("stores/counted?key=ann", HttpStatusCode.BadRequest, "'ann'"),
@@ -94,19 +94,19 @@ public sealed class QueryTests(StreamNode node) : IClassFixture<StreamNode>
             ("", HttpStatusCode.NotFound, "/stores"),
         ])
         {
-            var answer = await AskAsync(stores, path);
-            Assert.Equal(status, answer.Status);
-            Assert.Contains(says, answer.Text, StringComparison.Ordinal);
+            var response = await HttpGetAsync(stores, path);
+            Assert.Equal(status, response.Status);
+            Assert.Contains(expectedText, response.Text, StringComparison.Ordinal);
         }
 
         await stop.CancelAsync();
-        await Outcome(running);
+        await WithTimeout(running);
     }
 
-    private static async Task<(HttpStatusCode Status, string Text)> AskAsync(StreamStores stores, string path)
+    private static async Task<(HttpStatusCode Status, string Text)> HttpGetAsync(StreamStores stores, string path)
     {
-        using var answer = await Http.GetAsync(new Uri($"http://{stores.Address}/{path}"));
-        return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await Http.GetAsync(new Uri($"http://{stores.Address}/{path}"));
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     private static async Task<int> CountAsync(StreamStores stores, EventTable<string, long> table) => (await ListAsync(stores.AllAsync(table))).Count;

@@ -14,7 +14,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Words_are_counted_and_the_count_goes_on_after_a_restart(bool isExactlyOnce)
+    public async Task Word_count_continues_after_a_restart(bool isExactlyOnce)
     {
         var (from, to) = (await node.NewTopicAsync(3), await node.NewTopicAsync());
         var topology = new Topology($"counts-{from}");
@@ -31,7 +31,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             var running = topology.RunAsync(node.System, ct: stop.Token);
             await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync<string, long>(to)).Length == 300 * run);
             await stop.CancelAsync();
-            await Outcome(running);
+            await WithTimeout(running);
         }
 
         var counts = await node.ReadAsync<string, long>(to);
@@ -43,7 +43,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task No_event_of_a_backlog_is_late_behind_another_key(bool isExactlyOnce)
+    public async Task No_event_of_a_backlog_is_late_after_repartitioning(bool isExactlyOnce)
     {
         const int Each = 10_000;
         const int Partitions = 3;
@@ -61,7 +61,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             var hour = DateTimeOffset.UnixEpoch + TimeSpan.FromHours(run);
             await using (var producer = node.Client.CreateProducer<string, string>())
             {
-                await Outcome(Task.WhenAll(Enumerable.Range(0, Each * Partitions).Select(i =>
+                await WithTimeout(Task.WhenAll(Enumerable.Range(0, Each * Partitions).Select(i =>
                     producer.SendAsync(new(from, null, value) { Partition = i / Each, Timestamp = hour + TimeSpan.FromMilliseconds(i % Each * 100) }))));
             }
 
@@ -69,7 +69,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             var running = topology.RunAsync(node.System, ct: stop.Token);
             await Eventually.GetAsync(async () => (await node.ReadAsync<Windowed<string>, long>(to, topology)).Sum(window => window.Value), count => count == run * Each * Partitions || running.IsCompleted, TimeSpan.FromMinutes(2));
             await stop.CancelAsync();
-            await Outcome(running);
+            await WithTimeout(running);
         }
 
         Assert.Empty(await node.ReadAsync($"{topology.Name}-counted-late"));
@@ -88,7 +88,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             .KeyBy(_ => "all").Window(Tumbling.Of(TimeSpan.FromSeconds(1))).Count("second", Emit.OnClose).To(to);
         await using (var producer = node.Client.CreateProducer<string, string>())
         {
-            await Outcome(Task.WhenAll(seconds.SelectMany((count, partition) => Enumerable.Range(0, count).Select(second =>
+            await WithTimeout(Task.WhenAll(seconds.SelectMany((count, partition) => Enumerable.Range(0, count).Select(second =>
                 producer.SendAsync(new(from, $"{second}", "") { Partition = partition, Timestamp = DateTimeOffset.UnixEpoch.AddDays(1).AddSeconds(second) })))));
         }
 
@@ -96,29 +96,29 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         var running = topology.RunAsync(node.System, ct: stop.Token);
         await Eventually.GetAsync(async () => (await node.ReadAsync<byte[], long>(to)).Sum(window => window.Value), count => count == seconds.Sum(), TimeSpan.FromMinutes(2));
         await stop.CancelAsync();
-        await Outcome(running);
+        await WithTimeout(running);
     }
 
     [Fact]
-    public async Task What_a_global_table_cannot_read_ends_the_topology_or_is_a_dead_letter()
+    public async Task Unreadable_global_table_record_fails_the_run_or_becomes_a_dead_letter()
     {
         var (from, rates, to) = (await node.NewTopicAsync(), await node.NewTopicAsync(), await node.NewTopicAsync());
         await node.FillAsync(rates, 1);
         var topology = new Topology($"global-{from}");
         topology.Stream<string, string>(from).Join(topology.GlobalTable<string, int[]>(rates), e => e.Key, (value, _) => value).To(to);
 
-        Assert.Equal(rates, (await Assert.ThrowsAsync<StreamException>(() => Outcome(topology.RunAsync(node.System)))).Partition.Topic);
+        Assert.Equal(rates, (await Assert.ThrowsAsync<StreamException>(() => WithTimeout(topology.RunAsync(node.System)))).Partition.Topic);
 
         using var stop = new CancellationTokenSource();
         var running = topology.WithDeadLetters(to).RunAsync(node.System, ct: stop.Token);
-        await Eventually.GetAsync(() => node.ReadAsync(to), letters => letters is ["0"]);
+        await Eventually.GetAsync(() => node.ReadAsync(to), deadLetters => deadLetters is ["0"]);
         await stop.CancelAsync();
-        await Outcome(running);
+        await WithTimeout(running);
     }
 
     /// <summary>Only the changelog records written in the meantime are restored.</summary>
     [Fact]
-    public async Task State_on_disk_is_gone_on_with()
+    public async Task State_on_disk_is_reused_after_a_restart()
     {
         var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());
         var topology = new Topology($"disk-{from}");
@@ -133,7 +133,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
                 var running = topology.RunAsync(node.System, new StreamOptions { StateFolder = run == 2 ? null : path }, stop.Token);    // the second run acts as another instance
                 await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync<string, long>(to)).Length == 100 * run);
                 await stop.CancelAsync();
-                await Outcome(running);
+                await WithTimeout(running);
             }
 
             Assert.All((await node.ReadAsync<string, long>(to)).GroupBy(count => count.Key), word => Assert.Equal([1L, 2L, 3L], word.Select(count => count.Value)));
@@ -147,7 +147,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     /// <summary>Each count must appear once and in order: nothing is lost or duplicated, and no uncommitted state survives.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    public async Task Counts_are_right_whoever_comes_and_goes()
+    public async Task Counts_stay_correct_while_members_join_leave_and_crash()
     {
         const int Keys = 20;
         const int Each = 100;
@@ -160,7 +160,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         await using var producer = node.Client.CreateProducer<string, string>();
         for (var i = 0; i < Each; i++)
         {
-            await Outcome(Task.WhenAll(Enumerable.Range(0, Keys).Select(key => producer.SendAsync(new(from, null, $"word-{key}")))));
+            await WithTimeout(Task.WhenAll(Enumerable.Range(0, Keys).Select(key => producer.SendAsync(new(from, null, $"word-{key}")))));
             if (i % 5 == 4)
             {
                 await Eventually.TrueAsync(async () => (await node.ReadAsync<string, long>(to)).Length >= Keys * (i - 5));    // members come and go while they work
@@ -176,58 +176,58 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             {
                 var leaver = members[random.Next(members.Count)];
                 members.Remove(leaver);
-                await EndAsync(leaver, isInOrder: random.Next(2) == 0);
+                await EndAsync(leaver, isGraceful: random.Next(2) == 0);
             }
         }
 
         await Eventually.TrueAsync(async () => (await node.ReadAsync<string, long>(to)).Length >= Keys * Each);
-        await Task.WhenAll(members.Select(member => EndAsync(member, isInOrder: true)));
+        await Task.WhenAll(members.Select(member => EndAsync(member, isGraceful: true)));
         Directory.Delete(path, recursive: true);
         var counts = await node.ReadAsync<string, long>(to);
         Assert.Equal(Keys, counts.DistinctBy(count => count.Key).Count());
         Assert.All(counts.GroupBy(count => count.Key), word => Assert.Equal(Enumerable.Range(1, Each).Select(count => (long)count), word.Select(count => count.Value)));
 
-        static async Task EndAsync((ActorSystem System, Task Running, CancellationTokenSource Stop) member, bool isInOrder)
+        static async Task EndAsync((ActorSystem System, Task Running, CancellationTokenSource Stop) member, bool isGraceful)
         {
-            if (isInOrder)
+            if (isGraceful)
             {
                 await member.Stop.CancelAsync();
-                await Outcome(member.Running);
+                await WithTimeout(member.Running);
             }
 
-            await Outcome(member.System.Terminate());
+            await WithTimeout(member.System.Terminate());
             await ((Task)member.Running).WaitAsync(TimeSpan.FromSeconds(60)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             member.Stop.Dispose();
         }
     }
 
     [Fact]
-    public async Task What_does_not_fit_together_is_told_before_anything_is_read()
+    public async Task Mismatched_or_missing_topics_are_reported_at_startup()
     {
         var (orders, users) = (await node.NewTopicAsync(3), await node.NewTopicAsync(2));
         var topology = new Topology($"unequal-{orders}");
         topology.Stream<string, string>(orders).Join(topology.Table<string, string>(users), (order, user) => order + user).To("out");
-        var unequal = await Assert.ThrowsAsync<InvalidOperationException>(() => Outcome(topology.RunAsync(node.System)));
+        var unequal = await Assert.ThrowsAsync<InvalidOperationException>(() => WithTimeout(topology.RunAsync(node.System)));
         Assert.Contains($"join {users}: the topics must be co-partitioned, but their partition counts differ ({orders} 3, {users} 2)", unequal.Message, StringComparison.Ordinal);
 
         var missing = new Topology("missing");
         missing.Stream<string, string>("nowhere").To("out");
-        Assert.Contains("nowhere", (await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => Outcome(missing.RunAsync(node.System)))).Message, StringComparison.Ordinal);
+        Assert.Contains("nowhere", (await Assert.ThrowsAsync<UnknownTopicOrPartitionException>(() => WithTimeout(missing.RunAsync(node.System)))).Message, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task What_grows_too_large_for_a_record_is_named_with_the_event_that_did_it(bool isExactlyOnce)
+    public async Task Oversized_state_is_reported_with_the_event_that_caused_it(bool isExactlyOnce)
     {
         var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());
         await using (var producer = node.Client.CreateProducer<string, string>())
         {
             var text = new string('x', 400_000);
-            await Outcome(Task.WhenAll(new[] { "a", "big", "b", "big", "big", "c", "big" }.Select(key => producer.SendAsync(new(from, key, key == "big" ? text : key)))));
+            await WithTimeout(Task.WhenAll(new[] { "a", "big", "b", "big", "big", "c", "big" }.Select(key => producer.SendAsync(new(from, key, key == "big" ? text : key)))));
         }
 
-        var strict = await Assert.ThrowsAsync<StreamException>(() => Outcome(Texts("strict").RunAsync(node.System)));
+        var strict = await Assert.ThrowsAsync<StreamException>(() => WithTimeout(Texts("strict").RunAsync(node.System)));
         Assert.Equal((new TopicPartition(from, 0), 4L), (strict.Partition, strict.Offset.Value));
         Assert.Contains("texts-changelog", strict.Message, StringComparison.Ordinal);
 
@@ -236,9 +236,9 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         var running = lenient.RunAsync(node.System, ct: stop.Token);
         await Eventually.TrueAsync(async () => running.IsCompleted || await node.CommittedAsync(lenient.Name, from) == 7);
         await stop.CancelAsync();
-        await Outcome(running);
-        var letters = (await node.ReadAsync<string, string>($"{lenient.Name}-dead-letters")).Select(letter => Header(letter, "dead-letter.origin").Split('@')[1]);
-        Assert.Equal(["4", "6"], isExactlyOnce ? letters : letters.Distinct());
+        await WithTimeout(running);
+        var deadLetters = (await node.ReadAsync<string, string>($"{lenient.Name}-dead-letters")).Select(deadLetter => Header(deadLetter, "dead-letter.origin").Split('@')[1]);
+        Assert.Equal(["4", "6"], isExactlyOnce ? deadLetters : deadLetters.Distinct());
 
         Topology Texts(string name)
         {
@@ -247,12 +247,12 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             return isExactlyOnce ? topology.ExactlyOnce() : topology;
         }
 
-        static string Header(ConsumeResult<string, string> letter, string key) => Encoding.UTF8.GetString(letter.Headers.Single(header => header.Key == key).Value!);
+        static string Header(ConsumeResult<string, string> deadLetter, string key) => Encoding.UTF8.GetString(deadLetter.Headers.Single(header => header.Key == key).Value!);
     }
 
     /// <summary>Adding partitions moves keys to other partitions.</summary>
     [Fact]
-    public async Task A_topic_that_gets_more_partitions_ends_what_remembers_something_of_it()
+    public async Task Adding_partitions_to_a_source_fails_a_stateful_topology()
     {
         var (from, to) = (await node.NewTopicAsync(2), await node.NewTopicAsync());
         var topology = new Topology($"grown-{from}");
@@ -260,23 +260,23 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         var running = topology.RunAsync(node.System);
         await node.FillAsync(from, 10);
         await Eventually.TrueAsync(async () => (await node.ReadAsync(to)).Length == 10);
-        await Outcome(node.Client.Admin.AddPartitionsAsync(from, 3));
-        var grown = await Assert.ThrowsAsync<InvalidOperationException>(() => Outcome(running));
+        await WithTimeout(node.Client.Admin.AddPartitionsAsync(from, 3));
+        var grown = await Assert.ThrowsAsync<InvalidOperationException>(() => WithTimeout(running));
         Assert.Contains($"{from}-2 was added to a source topic", grown.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_state_folder_that_cannot_be_made_is_named()
+    public async Task Error_names_a_state_folder_that_cannot_be_created()
     {
         var topology = new Topology("nowhere-to-write");
         topology.Stream<string, string>(await node.NewTopicAsync()).Count("counted").To("out");
         var path = Path.Combine(typeof(RunningTests).Assembly.Location, "state");
-        var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => Outcome(topology.RunAsync(node.System, new StreamOptions { StateFolder = path })));
+        var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => WithTimeout(topology.RunAsync(node.System, new StreamOptions { StateFolder = path })));
         Assert.StartsWith($"State folder '{path}' cannot be created: ", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_store_whose_content_is_of_another_form_is_refused()
+    public async Task Store_with_a_changed_format_is_rejected()
     {
         var from = await node.NewTopicAsync();
         await RunAsync(topology => topology.Stream<string, string>(from).Window(Tumbling.Of(TimeSpan.FromMinutes(1))).Count("store"));
@@ -284,7 +284,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         Assert.Contains("has windows of 00:01:00 every 00:01:00, with one Int64 for each Utf8, and would have windows of 00:02:00", other.Message, StringComparison.Ordinal);
 
         await RunAsync(topology => topology.Stream<string, string>(from).Window(Tumbling.Of(TimeSpan.FromMinutes(2))).Count("other-store"));
-        await Outcome(node.Client.Admin.DeleteTopicAsync($"forms-{from}-store-changelog"));
+        await WithTimeout(node.Client.Admin.DeleteTopicAsync($"forms-{from}-store-changelog"));
         await RunAsync(topology => topology.Stream<string, string>(from).Count("store"));
         var sum = await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync(topology => topology.Stream<string, long>(from).Reduce("store", (one, other) => one + other)));
         var keyed = await Assert.ThrowsAsync<InvalidOperationException>(() => RunAsync(topology => topology.Stream<string, string>(from).KeyBy(e => e.Value, "other").Count("store")));
@@ -299,7 +299,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             var running = topology.RunAsync(node.System, ct: stop.Token);
             await Eventually.TrueAsync(async () => running.IsCompleted || (await node.Client.Admin.DescribeGroupAsync($"forms-{from}")).Members.Length == 1);
             await stop.CancelAsync();
-            await Outcome(running);
+            await WithTimeout(running);
         }
     }
 
@@ -309,7 +309,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     {
         var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());
         await node.FillAsync(from, 10);
-        var failed = await Assert.ThrowsAsync<StreamException>(() => Outcome(Build(value => value == "7" ? throw new FormatException("not this one") : value).RunAsync(node.System)));
+        var failed = await Assert.ThrowsAsync<StreamException>(() => WithTimeout(Build(value => value == "7" ? throw new FormatException("not this one") : value).RunAsync(node.System)));
         Assert.Equal(7, failed.Offset.Value);
         Assert.Equal(7, await node.CommittedAsync($"fails-{from}", from));
 
@@ -317,7 +317,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         var running = Build(value => value).RunAsync(node.System, ct: stop.Token);
         await Eventually.TrueAsync(async () => (await node.ReadAsync(to)).Length >= 10);
         await stop.CancelAsync();
-        await Outcome(running);
+        await WithTimeout(running);
         Assert.Equal(Enumerable.Range(0, 10).Select(i => $"{i}"), await node.ReadAsync(to));
 
         Topology Build(Func<string, string> select)
@@ -332,15 +332,15 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
     {
         var (orders, countries, to) = (await node.NewTopicAsync(2), await node.NewTopicAsync(3), await node.NewTopicAsync());
         await using var producer = node.Client.CreateProducer<string, string>();
-        await Outcome(producer.SendAsync(new(countries, "is", "Iceland")));
-        await Outcome(producer.SendAsync(new(orders, "1", "is")));
+        await WithTimeout(producer.SendAsync(new(countries, "is", "Iceland")));
+        await WithTimeout(producer.SendAsync(new(orders, "1", "is")));
         var topology = new Topology($"global-{orders}");
         topology.Stream<string, string>(orders).LeftJoin(topology.GlobalTable<string, string>(countries), order => order.Value, (code, country) => country ?? code).To(to);
         using var stop = new CancellationTokenSource();
         var running = topology.RunAsync(node.System, ct: stop.Token);
         await Eventually.TrueAsync(async () => (await node.ReadAsync(to)).Length == 1);
 
-        await Outcome(producer.SendAsync(new(countries, "cl", "Chile")));
+        await WithTimeout(producer.SendAsync(new(countries, "cl", "Chile")));
         var (count, all) = (1, Array.Empty<string>());
         await Eventually.TrueAsync(async () =>
         {
@@ -349,12 +349,12 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
             return all.Contains("Chile");
         });
         await stop.CancelAsync();
-        await Outcome(running);
+        await WithTimeout(running);
         Assert.Equal("Iceland", all[0]);
     }
 
     [Fact]
-    public async Task What_was_sent_to_another_key_is_deleted_when_it_was_read()
+    public async Task Consumed_repartition_records_are_deleted()
     {
         var (from, to) = (await node.NewTopicAsync(), await node.NewTopicAsync());
         var topology = new Topology($"sweeps-{from}");
@@ -366,19 +366,19 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         await Eventually.TrueAsync(async () =>
             running.IsCompleted || (await node.CommittedAsync(topology.Name, partition.Topic) >= 100 && (await node.Client.Admin.OffsetsAsync([partition], OffsetSpec.Earliest))[partition].Offset.Value >= 100));
         await stop.CancelAsync();
-        await Outcome(running);
+        await WithTimeout(running);
         Assert.Equal(100, (await node.ReadAsync<string, long>(to)).Length);
     }
 
     /// <summary>Another producer's open transaction blocks one of the inputs.</summary>
     [Fact]
     [Trait(Tier.Name, Tier.Integration)]
-    public async Task A_join_does_not_wait_for_ever_for_what_may_come()
+    public async Task Join_does_not_wait_forever_for_a_blocked_input()
     {
         var (orders, payments, to) = (await node.NewTopicAsync(), await node.NewTopicAsync(), await node.NewTopicAsync());
         await using var other = node.Client.CreateProducer<string, string>(new() { TransactionalId = $"slow-{orders}" });
-        await using var open = await Outcome(other.BeginTransactionAsync());
-        await Outcome(other.SendAsync(new(payments, "k", "late")));
+        await using var open = await WithTimeout(other.BeginTransactionAsync());
+        await WithTimeout(other.SendAsync(new(payments, "k", "late")));
         await node.FillAsync(orders, 10);
         var topology = new Topology($"waits-{orders}");
         topology.Stream<string, string>(orders).LeftJoin("joined", topology.Stream<string, string>(payments), Within.Of(TimeSpan.Zero), (order, payment) => order + payment).To(to);
@@ -386,7 +386,7 @@ public sealed class RunningTests(StreamNode node) : IClassFixture<StreamNode>
         var running = topology.RunAsync(node.System, ct: stop.Token);
         await Eventually.TrueAsync(async () => running.IsCompleted || await node.CommittedAsync(topology.Name, orders) == 10);
         await stop.CancelAsync();
-        await Outcome(running);
+        await WithTimeout(running);
         Assert.Equal(10, await node.CommittedAsync(topology.Name, orders));
     }
 }

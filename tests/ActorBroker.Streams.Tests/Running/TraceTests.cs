@@ -7,9 +7,9 @@ namespace ActorBroker.Streams.Tests.Running;
 public sealed class TraceTests(StreamNode node) : IClassFixture<StreamNode>
 {
     [Fact]
-    public async Task A_record_is_followed_from_its_producer_through_the_operators_into_the_next_topic()
+    public async Task Trace_spans_the_producer_the_operators_and_the_output_topic()
     {
-        using var spans = new HeardSpans();
+        using var spans = new RecordedSpans();
         var (input, output) = (await node.NewTopicAsync(), await node.NewTopicAsync());
         string? current = null;
         var topology = new Topology("traced").WithDeadLetters();
@@ -42,6 +42,6 @@ public sealed class TraceTests(StreamNode node) : IClassFixture<StreamNode>
             spans.Ended.Where(span => span.Status == ActivityStatusCode.Error).Select(span => ((string?)span.DisplayName, span.GetTagItem("error.type"))));
 
         await stop.CancelAsync();
-        await StreamNode.Outcome(running);
+        await StreamNode.WithTimeout(running);
     }
 }

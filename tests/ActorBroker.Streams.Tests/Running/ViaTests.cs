@@ -30,7 +30,7 @@ public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
     }
 
     [Fact]
-    public async Task What_comes_out_of_a_flow_is_there_once_and_in_order_though_the_flow_and_a_commit_fail()
+    public async Task Flow_output_is_exactly_once_and_in_order_despite_flow_and_commit_failures()
     {
         var (from, to, bad) = (await node.NewTopicAsync(), await node.NewTopicAsync(), "42");
         var topology = new Topology($"via-{from}").ExactlyOnce();
@@ -41,7 +41,7 @@ public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
         }), batchMax: 25).Aggregate("sum", 0, (sum, value) => sum + int.Parse(value)).To(to);
         await node.FillAsync(from, 100);
 
-        var failure = await Assert.ThrowsAsync<StreamException>(() => Outcome(topology.RunAsync(node.System)));
+        var failure = await Assert.ThrowsAsync<StreamException>(() => WithTimeout(topology.RunAsync(node.System)));
         Assert.Equal($"via asked failed at {from}-0, offset 42: no answer", failure.Message);
 
         bad = "";
@@ -50,12 +50,12 @@ public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
         var running = topology.RunAsync(node.System, ct: stop.Token);
         await Eventually.TrueAsync(async () => running.IsCompleted || (await node.ReadAsync<string, int>(to)).Length >= 100);
         await stop.CancelAsync();
-        await Outcome(running);
+        await WithTimeout(running);
         Assert.Equal(Enumerable.Range(0, 100).Select(last => last * (last + 1) / 2), (await node.ReadAsync<string, int>(to)).Select(sum => sum.Value));
     }
 
     [Fact]
-    public async Task An_event_that_fails_in_a_flow_or_beside_it_is_a_dead_letter_and_the_others_go_on()
+    public async Task Only_the_event_that_fails_in_a_flow_or_a_sibling_operator_becomes_a_dead_letter()
     {
         var topology = new Topology("via").WithDeadLetters();
         var words = topology.Stream<string, string>("in");
@@ -65,7 +65,7 @@ public sealed class ViaTests(StreamNode node) : IClassFixture<StreamNode>
         Array.ForEach(["1", "two", "3", "4"], word => driver.Pipe("in", "k", word));
         Assert.Throws<InvalidOperationException>(driver.Restart);
 
-        await Outcome(driver.PassFlowsAsync(node.Materializer));
+        await WithTimeout(driver.PassFlowsAsync(node.Materializer));
 
         Assert.Equal([1, 4], driver.Read<string, int>("out").Select(e => e.Value));
         Assert.Equal(["3 in-0@2", "two in-0@1"], driver.Read<string, string>("via-dead-letters")

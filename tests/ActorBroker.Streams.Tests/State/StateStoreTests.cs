@@ -17,7 +17,7 @@ public sealed class StateStoreTests : IDisposable
     [InlineData(true, 0)]
     [InlineData(true, 10_000)]
     [InlineData(true, 1_000_000)]
-    public void A_store_does_what_a_dictionary_does(bool isOnDisk, int cacheBytes)
+    public void Store_behaves_like_a_dictionary(bool isOnDisk, int cacheBytes)
     {
         using var folder = isOnDisk ? StateFolder.Open(_path, _clock, cacheBytes) : null;
         var store = new StateStore("s", folder?.Table("s") ?? new MemoryTable(isOrdered: true), isOrdered: true);
@@ -75,7 +75,7 @@ public sealed class StateStoreTests : IDisposable
     }
 
     [Fact]
-    public void What_was_committed_on_disk_is_there_again_unless_it_is_too_old()
+    public void Committed_state_survives_reopening_unless_it_is_too_old()
     {
         using (var folder = StateFolder.Open(_path, _clock))
         {
@@ -105,7 +105,7 @@ public sealed class StateStoreTests : IDisposable
     }
 
     [Fact]
-    public void A_damaged_folder_is_made_anew()
+    public void Corrupt_folder_is_recreated()
     {
         using (var folder = StateFolder.Open(_path, _clock))
         {

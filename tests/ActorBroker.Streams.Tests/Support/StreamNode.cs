@@ -9,7 +9,7 @@ namespace ActorBroker.Streams.Tests.Support;
 /// <summary>A broker node, and an actor system whose client is connected to it.</summary>
 public sealed class StreamNode : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private BrokerNode? _node;
     private int _topics;
 
@@ -46,14 +46,14 @@ public sealed class StreamNode : IAsyncLifetime
         actorbroker.client { client-id = {{clientId}}, contact-points = ["{{bootstrap}}"], consumer { heartbeat-interval = 50ms } }
         """);
 
-    public static Task<T> Outcome<T>(Task<T> task) => task.WaitAsync(Patience);
+    public static Task<T> WithTimeout<T>(Task<T> task) => task.WaitAsync(WaitTimeout);
 
-    public static Task Outcome(Task task) => task.WaitAsync(Patience);
+    public static Task WithTimeout(Task task) => task.WaitAsync(WaitTimeout);
 
     public async Task<string> NewTopicAsync(int partitions = 1)
     {
         var name = $"topic-{Interlocked.Increment(ref _topics)}";
-        await Outcome(Client.Admin.CreateTopicAsync(new NewTopic(name, partitions)));
+        await WithTimeout(Client.Admin.CreateTopicAsync(new NewTopic(name, partitions)));
         return name;
     }
 
@@ -61,13 +61,13 @@ public sealed class StreamNode : IAsyncLifetime
     public async Task FillAsync(string topic, int count, Func<int, int>? partition = null)
     {
         await using var producer = Client.CreateProducer<string, string>();
-        await Outcome(Task.WhenAll(Enumerable.Range(0, count).Select(i =>
+        await WithTimeout(Task.WhenAll(Enumerable.Range(0, count).Select(i =>
             producer.SendAsync(new(topic, $"{i}", $"{i}") { Partition = partition?.Invoke(i) ?? 0 }))));
     }
 
     /// <summary>The sum of a group's committed offsets over all partitions of a topic.</summary>
     public async Task<long> CommittedAsync(string group, string topic) =>
-        (await Outcome(Client.Admin.GroupOffsetsAsync(group))).Where(each => each.Key.Topic == topic).Sum(each => each.Value.Offset.Value);
+        (await WithTimeout(Client.Admin.GroupOffsetsAsync(group))).Where(each => each.Key.Topic == topic).Sum(each => each.Value.Offset.Value);
 
     /// <summary>All values that are in a topic now.</summary>
     public async Task<string[]> ReadAsync(string topic) => [.. (await ReadAsync<string, string>(topic)).Select(record => record.Value)];
@@ -76,14 +76,14 @@ public sealed class StreamNode : IAsyncLifetime
     /// <param name="topology">Supplies the key deserializer; null for the default.</param>
     public async Task<ConsumeResult<TKey, TValue>[]> ReadAsync<TKey, TValue>(string topic, Topology? topology = null)
     {
-        var partitions = (await Outcome(Client.Admin.DescribeTopicsAsync([topic])))[0].Partitions.Select(partition => new TopicPartition(topic, partition.Number)).ToArray();
+        var partitions = (await WithTimeout(Client.Admin.DescribeTopicsAsync([topic])))[0].Partitions.Select(partition => new TopicPartition(topic, partition.Number)).ToArray();
         var committed = OffsetSpec.Latest with { IsolationLevel = IsolationLevel.ReadCommitted };
-        var ends = await Outcome(Client.Admin.OffsetsAsync(partitions, committed));
+        var ends = await WithTimeout(Client.Admin.OffsetsAsync(partitions, committed));
         await using var consumer = Client.CreateConsumer(new ConsumerOptions<TKey, TValue> { IsolationLevel = IsolationLevel.ReadCommitted, KeyDeserializer = topology?.SerdeOf<TKey>().Deserializer });
         consumer.Assign(partitions.Select(partition => new TopicPartitionStart(partition, Start.Earliest) { End = ends[partition].Offset }));
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(WaitTimeout);
         var records = new List<ConsumeResult<TKey, TValue>>();
-        await foreach (var record in consumer.WithCancellation(patience.Token))
+        await foreach (var record in consumer.WithCancellation(timeout.Token))
         {
             records.Add(record);
         }

@@ -60,7 +60,7 @@ public sealed class ChainTests
     }
 
     [Fact]
-    public void A_window_beside_another_does_not_wait_for_it()
+    public void Window_does_not_wait_for_a_sibling_window()
     {
         var topology = new Topology("beside");
         var events = topology.Stream<string, string>("in");
@@ -75,7 +75,7 @@ public sealed class ChainTests
     }
 
     [Fact]
-    public void Time_stands_still_in_a_pause_where_the_topology_says_so_and_what_is_late_says_why()
+    public void IdleAfter_delays_idle_time_and_late_events_carry_their_origin()
     {
         var driver = new TopologyDriver(new Topology("load").IdleAfter(60 * Second).Stream<string, string>("in").Window(Tumbling.Of(Second)).Count("counts", Emit.OnClose).To("out"));
         var then = driver.Now;

@@ -7,7 +7,7 @@ namespace ActorBroker.Streams.Tests.Topologies;
 public sealed class DeadLetterTests
 {
     [Fact]
-    public void Without_dead_letters_the_stream_ends_and_says_where()
+    public void Without_dead_letters_the_run_fails_with_the_operator_and_offset()
     {
         var driver = new TopologyDriver(Divisions(new Topology("d")));
         driver.Pipe("numbers", "k", 5);
@@ -17,7 +17,7 @@ public sealed class DeadLetterTests
     }
 
     [Fact]
-    public void With_dead_letters_it_goes_on_and_nothing_of_the_record_stays()
+    public void With_dead_letters_the_record_is_undone_and_processing_continues()
     {
         var driver = new TopologyDriver(Divisions(new Topology("d")).WithDeadLetters());
         driver.Pipe("numbers", "k", 5);
@@ -27,11 +27,11 @@ public sealed class DeadLetterTests
 
         Assert.Equal([1L, 2L], driver.Read<string, long>("counts").Select(count => count.Value));
         Assert.Equal([20, 10], driver.Read<string, int>("parts").Select(part => part.Value));
-        var letters = driver.Read<string, byte[]>("d-dead-letters");
-        Assert.Equal("three", Encoding.UTF8.GetString(letters[1].Value));
-        var headers = letters[0].Headers.ToDictionary(header => header.Key, header => Encoding.UTF8.GetString(header.Value!));
+        var deadLetters = driver.Read<string, byte[]>("d-dead-letters");
+        Assert.Equal("three", Encoding.UTF8.GetString(deadLetters[1].Value));
+        var headers = deadLetters[0].Headers.ToDictionary(header => header.Key, header => Encoding.UTF8.GetString(header.Value!));
         Assert.Equal(("select: Attempted to divide by zero.", "numbers-0@1", "1", "2000-01-01T00:00:00.0000000+00:00"), (headers["dead-letter.reason"], headers["dead-letter.origin"], headers["dead-letter.attempt"], headers["dead-letter.time"]));
-        Assert.StartsWith("numbers: ", Encoding.UTF8.GetString(letters[1].Headers[0].Value!), StringComparison.Ordinal);
+        Assert.StartsWith("numbers: ", Encoding.UTF8.GetString(deadLetters[1].Headers[0].Value!), StringComparison.Ordinal);
     }
 
     /// <summary>The count is updated before the division fails.</summary>

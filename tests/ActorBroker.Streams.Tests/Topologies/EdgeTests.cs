@@ -15,7 +15,7 @@ public sealed class EdgeTests
     [InlineData("join", "xb x- xa")]
     [InlineData("left join", "xb x- xa")]
     [InlineData("outer join", "xb x- xa")]
-    public void Events_of_one_time_keep_their_order_a_null_value_counts_and_a_null_key_is_a_dead_letter(string @operator, string results)
+    public void Equal_timestamps_keep_their_order_a_null_value_counts_and_a_null_key_is_a_dead_letter(string @operator, string results)
     {
         var topology = new Topology("edges").WithDeadLetters();
         var (events, others) = (topology.Stream<string, string>("in"), topology.Stream<string, string>("other"));

@@ -3,7 +3,7 @@ namespace ActorBroker.Streams.Tests.Topologies;
 public sealed class ExpiryTests
 {
     [Fact]
-    public void Keys_that_do_not_change_any_more_are_deleted_also_after_a_restart()
+    public void Unchanged_keys_expire_even_after_a_restart()
     {
         var driver = Counting();
         driver.Pipe("visits", "ann", "/");
@@ -21,7 +21,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public void A_topic_of_a_table_hears_of_deleted_keys_whatever_the_type()
+    public void Expired_key_produces_a_tombstone_for_any_value_type()
     {
         var topology = new Topology("site");
         topology.Stream<string, string>("visits").Count("visits-each").Expire(TimeSpan.FromHours(1)).To("counts");
@@ -32,7 +32,7 @@ public sealed class ExpiryTests
     }
 
     [Fact]
-    public void A_table_that_is_a_topic_has_what_the_topic_has() =>
+    public void Source_table_cannot_expire_keys() =>
         Assert.Contains("'users'", Assert.Throws<InvalidOperationException>(() => new Topology("shop").Table<string, string>("users").Expire(TimeSpan.FromHours(1))).Message, StringComparison.Ordinal);
 
     private static TopologyDriver Counting()

@@ -8,7 +8,7 @@ public sealed class ForeignKeyTests
     private sealed record Bill(string? City, int Total);
 
     [Fact]
-    public void A_joined_table_changes_with_either()
+    public void Result_is_updated_when_either_table_changes()
     {
         var driver = Bills(isLeft: false);
         driver.Pipe("orders", 1, new Order("ann", 10));
@@ -21,7 +21,7 @@ public sealed class ForeignKeyTests
     }
 
     [Fact]
-    public void What_loses_its_other_half_leaves_the_table()
+    public void Row_that_loses_its_match_is_deleted()
     {
         var driver = Bills(isLeft: false);
         driver.Pipe("customers", "ann", "Rome");
@@ -53,7 +53,7 @@ public sealed class ForeignKeyTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void It_has_what_a_plain_calculation_has(bool isLeft)
+    public void Result_matches_a_reference_model(bool isLeft)
     {
         for (var seed = 0; seed < 50; seed++)
         {

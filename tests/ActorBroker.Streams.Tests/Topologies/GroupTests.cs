@@ -3,7 +3,7 @@ namespace ActorBroker.Streams.Tests.Topologies;
 public sealed class GroupTests
 {
     [Fact]
-    public void A_value_that_became_a_dead_letter_is_never_taken_out_of_its_group()
+    public void Value_that_became_a_dead_letter_is_never_subtracted()
     {
         var topology = new Topology("sums").WithDeadLetters();
         topology.Table<string, string>("in").GroupBy((_, _) => "all")
@@ -33,7 +33,7 @@ public sealed class GroupTests
     }
 
     [Fact]
-    public void Groups_have_what_a_plain_calculation_has()
+    public void Groups_match_a_reference_model()
     {
         var (driver, random, users) = (new TopologyDriver(Cities(), partitions: 3), new Random(1), new Dictionary<string, string?>());
         for (var step = 0; step < 1000; step++)

@@ -6,7 +6,7 @@ public sealed class JoinTests
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void Events_that_are_near_each_other_are_joined_in_pairs()
+    public void Every_pair_within_the_window_is_joined()
     {
         var driver = new TopologyDriver(Payments(), start: Start);
         Order(driver, 10, "o1");
@@ -20,7 +20,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void Who_finds_no_other_is_told_when_its_time_is_over()
+    public void Unmatched_record_is_emitted_when_the_window_closes()
     {
         var driver = new TopologyDriver(Payments(), start: Start);
         Order(driver, 0, "o1");
@@ -37,7 +37,7 @@ public sealed class JoinTests
 
     /// <summary>Any arrival order within the grace period must give the same result.</summary>
     [Fact]
-    public void All_pairs_are_found_that_a_plain_calculation_finds()
+    public void Joined_pairs_match_a_reference_model()
     {
         for (var seed = 0; seed < 50; seed++)
         {
@@ -66,7 +66,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public void Joined_tables_change_with_either()
+    public void Table_join_is_updated_when_either_table_changes()
     {
         var topology = new Topology("people");
         var (names, cities) = (topology.Table<int, string>("names"), topology.Table<int, string>("cities"));

@@ -6,7 +6,7 @@ public sealed class OperatorTests
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void Events_are_left_out_changed_and_multiplied_in_their_order()
+    public void Where_Select_and_SelectMany_preserve_order()
     {
         var topology = new Topology("words");
         topology.Stream<string, string>("lines")
@@ -27,7 +27,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public void A_stream_is_split_and_brought_together_again()
+    public void Stream_is_split_and_merged()
     {
         var topology = new Topology("numbers");
         var seen = new List<int>();
@@ -48,7 +48,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public void Events_with_a_new_key_meet_in_its_partition()
+    public void KeyBy_sends_equal_keys_to_the_same_partition()
     {
         var topology = new Topology("visits");
         topology.Stream<int, string>("visits").KeyBy(visit => visit.Value).Count("visits-of-page").To("counts");
@@ -65,7 +65,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public void What_is_collected_survives_a_restart()
+    public void Aggregates_survive_a_restart()
     {
         var topology = new Topology("sums");
         topology.Stream<string, int>("numbers").Aggregate("sum", 0L, (sum, number) => sum + number).To("sums");
@@ -84,7 +84,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public void Tuples_are_keys_and_values_like_others()
+    public void Tuples_work_as_keys_and_values()
     {
         var topology = new Topology("tuples");
         topology.Stream<string, int>("numbers").KeyBy(e => (e.Key, IsEven: e.Value % 2 == 0)).Aggregate("mean", (Sum: 0, Count: 0), (all, number) => (all.Sum + number, all.Count + 1)).To("means");
@@ -99,7 +99,7 @@ public sealed class OperatorTests
 
     /// <summary>An aggregator that mutates its state must not affect other keys.</summary>
     [Fact]
-    public void Each_key_begins_with_a_seed_of_its_own()
+    public void Each_key_gets_a_copy_of_the_seed()
     {
         var topology = new Topology("lists");
         topology.Stream<string, int>("numbers").Aggregate("list", new List<int>(), Add).To("lists");
@@ -122,7 +122,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public void A_table_is_joined_as_it_is_at_that_time()
+    public void Stream_table_join_uses_the_current_value()
     {
         var topology = new Topology("sales");
         var users = topology.Table<string, string>("users");
@@ -165,7 +165,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public void Changes_of_a_table_tell_of_deleted_keys()
+    public void Change_stream_of_a_table_includes_deletions()
     {
         var topology = new Topology("changes");
         topology.Table<string, string?>("users").ToStream().Select(user => user.Value ?? "gone").To("changes");
@@ -178,7 +178,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public void A_wrong_topology_says_what_is_wrong_when_it_is_built()
+    public void Invalid_topology_is_rejected_when_it_is_built()
     {
         Assert.Contains("'a b' is not a valid topology name", Assert.Throws<ArgumentException>(() => new Topology("a b")).Message, StringComparison.Ordinal);
         var topology = new Topology("t");

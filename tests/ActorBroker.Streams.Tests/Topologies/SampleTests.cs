@@ -8,7 +8,7 @@ public sealed class SampleTests
     private static readonly DateTimeOffset Noon = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void Sales_of_a_minute_are_told_when_it_is_over()
+    public void Sales_are_emitted_when_their_minute_closes()
     {
         var driver = new TopologyDriver(SalesPerMinute.Build(), partitions: 3, start: Noon);
         driver.Pipe("orders", "1", new Order("books", 10));
@@ -31,10 +31,10 @@ public sealed class SampleTests
     }
 
     [Fact]
-    public void A_payment_far_from_its_owner_is_told()
+    public void Payment_from_another_country_raises_an_alarm()
     {
         var driver = new TopologyDriver(FraudAlarm.Build(), start: Noon);
-        driver.Pipe("logins", "ann", new Login("Iceland"));
+        driver.Pipe("logins", "ann", new Authentication("Iceland"));
         driver.Pipe("payments", "ann", new Payment("Iceland", 5));
         driver.Advance(TimeSpan.FromMinutes(9));
         driver.Pipe("payments", "ann", new Payment("Chile", 500));
@@ -44,7 +44,7 @@ public sealed class SampleTests
     }
 
     [Fact]
-    public void Products_are_found_by_the_words_that_they_have_now()
+    public void Search_index_has_only_the_current_words_of_each_product()
     {
         var driver = new TopologyDriver(SearchTable.Build(), partitions: 2);
         driver.Pipe("products", "1", new Product("Red hat"));
@@ -56,7 +56,7 @@ public sealed class SampleTests
     }
 
     [Fact]
-    public void A_new_rule_goes_over_the_same_history()
+    public void New_version_reprocesses_the_same_history()
     {
         Assert.Equal(30, Total(CustomerTotals.Build(1, purchase => purchase.Price), 1));
         Assert.Equal(10, Total(CustomerTotals.Build(2, purchase => purchase.WasReturned ? 0 : purchase.Price), 2));
@@ -71,7 +71,7 @@ public sealed class SampleTests
     }
 
     [Fact]
-    public void The_example_of_the_README_does_what_it_says()
+    public void Readme_example_works()
     {
         var topology = new Topology("shop");
         var users = topology.Table<string, User>("users");

@@ -5,7 +5,7 @@ public sealed class SessionTests
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void A_session_lasts_as_long_as_its_events_follow_each_other()
+    public void Session_ends_after_the_inactivity_gap()
     {
         var driver = new TopologyDriver(Visits(grace: 0), start: Start);
         Visit(driver, 0, "a");
@@ -26,7 +26,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void Two_sessions_become_one_when_an_event_comes_late_that_closes_the_gap()
+    public void Out_of_order_event_merges_two_sessions()
     {
         var driver = new TopologyDriver(Visits(grace: 60), start: Start);
         Visit(driver, 0, "a");
@@ -37,7 +37,7 @@ public sealed class SessionTests
     }
 
     [Fact]
-    public void With_each_event_a_session_tells_its_result_so_far_and_nothing_when_it_is_over()
+    public void OnUpdate_emits_after_each_event_and_not_on_close()
     {
         var topology = new Topology("visits");
         topology.Stream<string, string>("pages").Window(Sessions.Of(TimeSpan.FromSeconds(30)).Grace(TimeSpan.FromSeconds(60))).Count("counted", Emit.OnUpdate).To("sessions");
@@ -52,7 +52,7 @@ public sealed class SessionTests
 
     /// <summary>Any arrival order within the grace period must give the same result.</summary>
     [Fact]
-    public void Sessions_are_those_that_a_plain_calculation_finds()
+    public void Sessions_match_a_reference_model()
     {
         for (var seed = 0; seed < 50; seed++)
         {

@@ -5,7 +5,7 @@ public sealed class SlidingTests
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void Each_event_ends_a_window_of_all_that_happened_shortly_before()
+    public void Each_event_ends_a_window_of_the_preceding_events()
     {
         var driver = Counting(Emit.OnUpdate, 10);
         Pipe(driver, 0, 5, 10, 11);
@@ -13,7 +13,7 @@ public sealed class SlidingTests
     }
 
     [Fact]
-    public void An_event_that_comes_late_is_counted_in_the_windows_of_those_after_it()
+    public void Out_of_order_event_updates_the_windows_of_later_events()
     {
         var driver = Counting(Emit.OnUpdate, 10);
         Pipe(driver, 5, 12, 20);
@@ -23,7 +23,7 @@ public sealed class SlidingTests
     }
 
     [Fact]
-    public void Events_of_the_same_time_have_one_window()
+    public void Events_with_the_same_timestamp_share_a_window()
     {
         var driver = Counting(Emit.OnClose, 10);
         Pipe(driver, 5, 5);
@@ -43,7 +43,7 @@ public sealed class SlidingTests
     }
 
     [Fact]
-    public void An_event_that_no_open_window_has_goes_to_the_late_ones()
+    public void Event_outside_all_open_windows_goes_to_the_late_topic()
     {
         var driver = Counting(Emit.OnUpdate, 10);
         Pipe(driver, 100, 70, 69, 59);
@@ -53,7 +53,7 @@ public sealed class SlidingTests
 
     /// <summary>Any arrival order within the grace period must give the same result, even across restarts.</summary>
     [Fact]
-    public void Windows_count_what_a_plain_calculation_counts()
+    public void Counts_match_a_reference_model()
     {
         for (var seed = 0; seed < 50; seed++)
         {

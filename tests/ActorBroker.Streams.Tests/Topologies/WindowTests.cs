@@ -5,7 +5,7 @@ public sealed class WindowTests
     private static readonly DateTimeOffset Start = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
     [Fact]
-    public void A_window_tells_its_result_once_when_it_is_over_also_if_nothing_comes_any_more()
+    public void OnClose_emits_once_even_without_further_input()
     {
         var driver = new TopologyDriver(Sales(Emit.OnClose), start: Start);
         Pipe(driver, 0, 10);
@@ -22,7 +22,7 @@ public sealed class WindowTests
     }
 
     [Fact]
-    public void With_each_event_a_window_tells_its_result_so_far()
+    public void OnUpdate_emits_after_each_event()
     {
         var driver = new TopologyDriver(Sales(Emit.OnUpdate), start: Start);
         Pipe(driver, 1, 10);
@@ -32,7 +32,7 @@ public sealed class WindowTests
     }
 
     [Fact]
-    public void What_comes_after_the_grace_period_goes_to_a_topic_of_its_own()
+    public void Event_after_the_grace_period_goes_to_the_late_topic()
     {
         var driver = new TopologyDriver(Sales(Emit.OnClose), start: Start);
         Pipe(driver, 5, 1);
@@ -47,7 +47,7 @@ public sealed class WindowTests
     }
 
     [Fact]
-    public void A_window_that_has_closed_stays_closed_after_a_restart_and_one_that_is_open_goes_on()
+    public void Restart_preserves_closed_and_open_windows()
     {
         var driver = new TopologyDriver(Sales(Emit.OnClose), partitions: 2, start: Start);
         Pipe(driver, 5, 1);
@@ -63,7 +63,7 @@ public sealed class WindowTests
 
     /// <summary>Once the downstream operator is fixed, the window emits its result.</summary>
     [Fact]
-    public void A_window_whose_result_nobody_takes_stays_open()
+    public void Window_stays_open_if_its_result_fails_downstream()
     {
         var (topology, isBroken) = (new Topology("shop"), true);
         topology.Stream<string, int>("orders").Window(Tumbling.Of(TimeSpan.FromMinutes(1))).Count("counts", Emit.OnClose)
@@ -78,7 +78,7 @@ public sealed class WindowTests
     }
 
     [Fact]
-    public void Old_events_that_are_read_again_give_the_same_windows()
+    public void Replayed_events_give_the_same_windows()
     {
         var driver = new TopologyDriver(Sales(Emit.OnClose), start: Start.AddYears(1));
         Pipe(driver, 5, 1);
@@ -94,7 +94,7 @@ public sealed class WindowTests
     [InlineData(60, 60)]
     [InlineData(60, 20)]
     [InlineData(50, 30)]
-    public void Windows_count_what_a_plain_calculation_counts(int size, int every)
+    public void Counts_match_a_reference_model(int size, int every)
     {
         for (var seed = 0; seed < 50; seed++)
         {

@@ -11,7 +11,7 @@ public sealed class MetadataSnapshotTests
         MetadataState.Empty.Apply([new ClusterCreated(new Guid(1, 2, 3, new byte[8])), new TopicCreated(new Guid(4, 5, 6, new byte[8]), "orders", false, [[1], [2]], [])], 17).ToSnapshot());
 
     [Fact]
-    public void What_is_written_is_read()
+    public void Snapshot_round_trips()
     {
         var read = MetadataSnapshot.Read(Snapshot.ToBytes(), "test");
 
@@ -21,7 +21,7 @@ public sealed class MetadataSnapshotTests
     }
 
     [Fact]
-    public void Every_shorter_file_is_refused()
+    public void Truncated_snapshot_is_rejected()
     {
         var bytes = Snapshot.ToBytes();
         for (var length = 0; length < bytes.Length; length++)
@@ -31,7 +31,7 @@ public sealed class MetadataSnapshotTests
     }
 
     [Fact]
-    public void Every_flipped_bit_is_noticed()
+    public void Every_flipped_bit_is_detected()
     {
         var bytes = Snapshot.ToBytes();
         for (var bit = 0; bit < bytes.Length * 8; bit++)
@@ -49,7 +49,7 @@ public sealed class MetadataSnapshotTests
     [InlineData(3)]
     [InlineData(1_000_000)]
     [InlineData(int.MaxValue)]
-    public void A_count_that_the_bytes_cannot_hold_is_refused_whatever_the_checksum_says(int count)
+    public void Count_beyond_the_data_is_rejected_despite_a_valid_checksum(int count)
     {
         var bytes = Snapshot.ToBytes();
         BitConverter.TryWriteBytes(bytes.AsSpan(20), count);
@@ -59,7 +59,7 @@ public sealed class MetadataSnapshotTests
     }
 
     [Fact]
-    public void What_contradicts_itself_is_refused_whatever_the_checksum_says()
+    public void Inconsistent_snapshot_is_rejected_despite_a_valid_checksum()
     {
         var (state, topic) = (Snapshot.State, Snapshot.State.Topics[0]);
         var contradictions = new Dictionary<string, MetadataSnapshot>

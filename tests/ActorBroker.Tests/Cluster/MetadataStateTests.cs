@@ -11,7 +11,7 @@ public sealed class MetadataStateTests
     private const int Seeds = 150;
 
     [Fact]
-    public void The_same_events_give_the_same_state_however_they_come()
+    public void Same_events_give_the_same_state_however_they_are_delivered()
     {
         for (var seed = 1; seed <= Seeds; seed++)
         {
@@ -37,7 +37,7 @@ public sealed class MetadataStateTests
     }
 
     [Fact]
-    public void Names_and_ids_lead_to_the_same_topics_whatever_happens()
+    public void Lookups_by_name_and_by_id_always_agree()
     {
         for (var seed = 1; seed <= Seeds; seed++)
         {
@@ -62,7 +62,7 @@ public sealed class MetadataStateTests
         }
     }
 
-    public static TheoryData<string, IMetadataEvent> Misfits()
+    public static TheoryData<string, IMetadataEvent> InapplicableEvents()
     {
         var (known, unknown) = (Id(1), Id(9));
         return new TheoryData<string, IMetadataEvent>
@@ -101,8 +101,8 @@ public sealed class MetadataStateTests
     }
 
     [Theory]
-    [MemberData(nameof(Misfits))]
-    public void What_does_not_fit_changes_nothing(string what, IMetadataEvent misfit)
+    [MemberData(nameof(InapplicableEvents))]
+    public void Inapplicable_event_changes_nothing(string what, IMetadataEvent misfit)
     {
         var state = MetadataState.Empty.Apply(
             [
@@ -119,7 +119,7 @@ public sealed class MetadataStateTests
     }
 
     [Fact]
-    public void Any_replica_may_lead_and_what_is_older_is_forgotten()
+    public void Any_replica_can_become_leader_and_stale_elections_are_ignored()
     {
         var state = Replicated().Apply(new LeadersElected(3, [new LedTopic(Id(1), [0], [4])]));
         Assert.Equal((3, 4), Led(state));
@@ -132,7 +132,7 @@ public sealed class MetadataStateTests
     }
 
     [Fact]
-    public void Followers_lag_until_their_leader_says_otherwise_or_another_is_elected()
+    public void Followers_stay_out_of_the_ISR_until_a_leader_report_or_an_election()
     {
         var state = Replicated().Apply(new InSyncChanged([new LaggingReplicas(Id(1), 0, 2, [3, 1])]));    // from node 2, whose election is the next event
         Assert.Equal([3], Lagging(state));
@@ -148,7 +148,7 @@ public sealed class MetadataStateTests
     }
 
     [Fact]
-    public void A_finished_move_leaves_the_target_leading()
+    public void Completed_reassignment_makes_the_target_the_leader()
     {
         var state = MetadataState.Empty.Apply(
             [new TopicCreated(Id(1), "orders", false, [[1]], []), new MovesStarted([new StartedMove(Id(1), 0, 3, 1, 2)]), new MoveFinished(Id(1), 0, 3, 6)], 1);
@@ -159,7 +159,7 @@ public sealed class MetadataStateTests
     }
 
     [Fact]
-    public void The_end_of_a_move_that_names_no_leader_is_read_whatever_the_move_was()
+    public void Reassignment_completion_without_a_leader_is_read_for_every_kind_of_reassignment()
     {
         var state = Replicated().Apply([new MovesStarted([new StartedMove(Id(1), 0, 3, -1, 4)]), new MoveFinished(Id(1), 0, 3, 1)], 2);
         Assert.Equal("1,2,3,4", string.Join(',', state.Image.Topics["orders"].Partitions[0].Replicas));
@@ -171,7 +171,7 @@ public sealed class MetadataStateTests
     [InlineData(3, -1, 1, 1, "1,2", 1, 1)]
     [InlineData(1, 4, 2, 2, "4,2,3", 2, 2)]
     [InlineData(2, 4, 0, 3, "1,4,3", 1, 1)]
-    public void A_finished_move_changes_the_replicas_and_never_brings_an_earlier_leader_back(
+    public void Completed_reassignment_changes_the_replicas_and_never_restores_an_earlier_leader(
         int from, int to, int epoch, int reporter, string replicas, int leader, int epochAfter)
     {
         var state = Replicated().Apply([new MovesStarted([new StartedMove(Id(1), 0, 3, from, to)]), new MoveFinished(Id(1), 0, 3, epoch, reporter)], 2);
@@ -186,7 +186,7 @@ public sealed class MetadataStateTests
     }
 
     [Fact]
-    public void Replicas_stand_in_the_order_that_people_want_as_soon_as_they_are_the_ones()
+    public void Replicas_take_the_requested_order_once_the_replica_set_matches()
     {
         var state = Replicated().Apply(new PartitionsPlaced([new PlacedPartition(Id(1), 0, 3, [3, 1, 2])]));
         Assert.Equal("3,1,2", Replicas(state));
@@ -199,7 +199,7 @@ public sealed class MetadataStateTests
     }
 
     [Fact]
-    public void A_partition_is_as_it_was_created_until_anybody_is_elected_or_its_replicas_change()
+    public void Partition_is_in_its_initial_state_until_an_election_or_a_replica_change()
     {
         Assert.True(IsAsCreated(Replicated()));
         Assert.False(IsAsCreated(Replicated().Apply(new LeadersElected(1, [new LedTopic(Id(1), [0], [2])]))));
@@ -212,7 +212,7 @@ public sealed class MetadataStateTests
     }
 
     [Fact]
-    public void What_is_left_of_a_partition_leads_alone_until_it_has_as_many_replicas_as_before()
+    public void Surviving_replica_leads_alone_until_the_replication_factor_is_restored()
     {
         var state = Replicated().Apply([new MovesStarted([new StartedMove(Id(1), 0, 3, 1, 4)]), new ReplicasGivenUp([new RemainingReplica(Id(1), 0, 3, 101)])], 2);
         var partition = state.Image.Topics["orders"].Partitions[0];
@@ -228,7 +228,7 @@ public sealed class MetadataStateTests
     }
 
     [Fact]
-    public void A_folder_that_may_contradict_the_metadata_is_remembered()
+    public void Data_directory_that_may_conflict_with_the_metadata_is_recorded()
     {
         var state = MetadataState.Empty.Apply(
             [new NodeRegistered(1, 0, Id(8), "localhost", 9092, null, "akka.tcp://node@localhost:1"), new ReplicasGivenUp([], [Id(8)]), new NodeRemoved(1)], 1);
@@ -237,7 +237,7 @@ public sealed class MetadataStateTests
     }
 
     [Fact]
-    public void Topics_begin_above_the_epochs_of_those_that_were_deleted()
+    public void New_topics_start_above_the_epochs_of_deleted_topics()
     {
         var state = MetadataState.Empty.Apply(
             [new TopicCreated(Id(1), "orders", false, [[1], [1]], []), new LeadersElected(1, [new LedTopic(Id(1), [1], [5])]), new TopicDeleted(Id(1), "orders")], 1);
@@ -268,7 +268,7 @@ public sealed class MetadataStateTests
     [InlineData("""[["leaders-elected-1",{"Node":1,"Topics":[{"TopicId":"00000001-0000-0000-0000-000000000000","Partitions":[0]}]}]]""")]
     [InlineData("""[["moves-started-1",{"Moves":[null]}]]""")]
     [InlineData("""[["node-registered-1",{"Node":1,"Incarnation":0,"Port":1,"Rack":null,"AkkaAddress":"a"}]]""")]
-    public void A_record_that_is_no_list_of_events_is_refused(string json)
+    public void Record_that_is_not_an_event_list_is_rejected(string json)
     {
         var writer = new BatchWriter();
         writer.Add(0, NullableBytes.Null, System.Text.Encoding.UTF8.GetBytes(json));

@@ -20,16 +20,16 @@ public sealed class StoredStateTests
     [InlineData("metadata-replica-1", """{"ClusterId":"00000001-0000-0000-0000-000000000000","Incarnation":0,"Epoch":1,"Vote":null,"CommitHint":0,"StartingOver":null,"Memberships":[null]}""")]
     [InlineData("metadata-replica-1", """{"ClusterId":"00000001-0000-0000-0000-000000000000","Incarnation":0,"Epoch":1,"Vote":null,"CommitHint":0,"StartingOver":null,"Memberships":[{"Offset":-1,"Epoch":-1,"Voters":[],"Learners":[]}]}""")]
     [InlineData("metadata-replica-1", """{"ClusterId":"00000001-0000-0000-0000-000000000000","Incarnation":0,"Epoch":1,"Vote":null,"CommitHint":0,"StartingOver":null,"Memberships":[{"Offset":-1,"Epoch":-1,"Voters":[{"Node":1,"Incarnation":0}],"Learners":[{"Node":1,"Incarnation":0}]}]}""")]
-    public void What_lacks_something_is_refused(string manifest, string json) =>
+    public void Missing_required_field_is_rejected(string manifest, string json) =>
         Assert.Throws<System.Text.Json.JsonException>(() => StateSerializer.Read(manifest, Encoding.UTF8.GetBytes(json)));
 
     [Fact]
-    public void What_was_added_later_may_be_missing() =>
+    public void Fields_added_in_later_versions_are_optional() =>
         Assert.Equal(new TermStarted(3, 1), StateSerializer.Read("term-started-1", """{"Term":3,"VotedFor":1}"""u8));
 
     /// <summary>The format from when every partition had one replica.</summary>
     [Fact]
-    public void A_snapshot_of_before_there_were_several_replicas_is_read()
+    public void Snapshot_from_before_replication_is_readable()
     {
         var stored = (StoredCluster)StateSerializer.Read(StateSerializer.SnapshotManifest, """
             {"ClusterId":"00000001-0002-0003-0000-000000000000","ProducerIdsEnd":1000,"MoveNumbersEnd":4,
@@ -47,7 +47,7 @@ public sealed class StoredStateTests
     }
 
     [Fact]
-    public async Task A_node_whose_metadata_lacks_something_says_where_and_does_not_start()
+    public async Task Incomplete_metadata_fails_startup_with_its_location()
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { DataFolder = folder.Path };
@@ -68,7 +68,7 @@ public sealed class StoredStateTests
     }
 
     [Fact]
-    public async Task A_node_whose_hard_state_lacks_something_says_where_and_does_not_start()
+    public async Task Incomplete_hard_state_fails_startup_with_its_location()
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { DataFolder = folder.Path };

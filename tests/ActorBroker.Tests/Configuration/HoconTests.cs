@@ -37,17 +37,17 @@ public sealed class HoconTests
     [InlineData("a { b = ${a} }", "line 1: ${a} is set neither")]
     [InlineData("a = \uFFFDber", "line 1: this is not UTF-8")]
     [InlineData("include \"gone.hocon\"", "line 1: include \"gone.hocon\": ")]
-    public void What_is_broken_is_named_with_its_line(string text, string message) =>
+    public void Syntax_error_is_reported_with_its_line(string text, string message) =>
         Assert.StartsWith($"my.hocon {message}", Assert.Throws<NodeStartException>(() => Read(text)).Message, StringComparison.Ordinal);
 
     [Theory]
     [InlineData('[')]
     [InlineData('{')]
-    public void Sections_without_end_in_one_another_are_refused(char open) =>
+    public void Excessive_nesting_is_rejected(char open) =>
         Assert.Contains("more than 100", Assert.Throws<NodeStartException>(() => Read("a = " + string.Concat(Enumerable.Repeat(open == '[' ? "[" : "{ a = ", 100_000)))).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void References_that_lead_on_and_on_are_refused()
+    public void Endless_substitution_chain_is_rejected()
     {
         var text = string.Concat(Enumerable.Range(0, 10_000).Select(i => $"a{i} = ${{a{i + 1}}}\n"));
         Assert.Contains("more than 200", Assert.Throws<NodeStartException>(() => Read(text)).Message, StringComparison.Ordinal);
@@ -81,10 +81,10 @@ public sealed class HoconTests
     [InlineData("a = [1] [2]\na += 3", "a=[1,2,3]")]
     [InlineData("include = 1, included = 2", "include=1 included=2")]
     [InlineData("a = ${defaults.port}", "a=9")]
-    public void What_is_valid_is_read_as_the_format_says(string text, string expected) => Assert.Equal(expected, string.Join(' ', Flat(Read(text).Config.Root.GetObject(), "")));
+    public void Valid_HOCON_is_parsed_as_specified(string text, string expected) => Assert.Equal(expected, string.Join(' ', Flat(Read(text).Config.Root.GetObject(), "")));
 
     [Fact]
-    public void A_reference_finds_the_environment()
+    public void Substitution_resolves_environment_variables()
     {
         var (name, value) = Environment.GetEnvironmentVariables().Cast<System.Collections.DictionaryEntry>()
             .Select(variable => ((string)variable.Key, (string)variable.Value!)).First(variable => variable.Item1.All(char.IsAsciiLetter) && variable.Item2.Trim().Length > 0);
@@ -97,7 +97,7 @@ public sealed class HoconTests
     [InlineData(typeof(RemoteSettings))]
     [InlineData(typeof(Akka.Cluster.Cluster))]
     [InlineData(typeof(BrokerNode))]
-    public void The_references_of_Akka_and_of_the_broker_are_read_as_Akka_reads_them(Type type)
+    public void Akka_and_broker_reference_configs_parse_as_with_the_Akka_parser(Type type)
     {
         var resource = Assert.Single(type.Assembly.GetManifestResourceNames(), name => name.EndsWith(".conf", StringComparison.Ordinal));
         using var reader = new StreamReader(type.Assembly.GetManifestResourceStream(resource)!);

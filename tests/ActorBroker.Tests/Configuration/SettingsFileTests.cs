@@ -27,7 +27,7 @@ public sealed class SettingsFileTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Readable))]
-    public void A_file_is_read_however_its_text_is_written(string name, Encoding encoding, string text)
+    public void File_is_read_in_any_text_encoding(string name, Encoding encoding, string text)
     {
         Assert.NotEmpty(name);
         File.WriteAllText(At("my.hocon"), text, encoding);
@@ -36,7 +36,7 @@ public sealed class SettingsFileTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Unreadable))]
-    public void A_file_that_is_no_text_is_named(string name, byte[] content, string message)
+    public void Binary_file_is_reported_by_name(string name, byte[] content, string message)
     {
         Assert.NotEmpty(name);
         File.WriteAllBytes(At("my.hocon"), content);
@@ -51,7 +51,7 @@ public sealed class SettingsFileTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_and_a_missing_file_are_named()
+    public void Directory_or_missing_file_is_reported_by_name()
     {
         Assert.EndsWith("it is a folder. Name the file of settings in it.", Refused("."), StringComparison.Ordinal);
         Assert.Contains("gone.hocon cannot be read: Could not find", Refused("gone.hocon"), StringComparison.Ordinal);

@@ -28,7 +28,7 @@ public sealed class SettingsTests
     [InlineData("akka.cluster.seed-nodes=[\"akka.tcp://Other@127.0.0.1:2551\"]", "akka.cluster.seed-nodes: akka.tcp://Other@127.0.0.1:2551 is not an address of a node. ")]
     [InlineData("akka.cluster.seed-nodes=[\"akka.tcp://ActorBroker\"]", "akka.cluster.seed-nodes: akka.tcp://ActorBroker is not an address of a node. ")]
     [InlineData("broker.groups.session-timeout-min=1h", "broker.groups.session-timeout-max = 30m is below the limit of 1h. Raise it.")]
-    public void A_setting_out_of_bounds_is_named_with_its_value_its_limit_and_what_to_do(string setting, string message) =>
+    public void Out_of_range_setting_is_reported_with_its_value_limit_and_remedy(string setting, string message) =>
         Assert.StartsWith(message, Assert.Throws<SettingsException>(() => Read(setting)).Message, StringComparison.Ordinal);
 
     [Theory]
@@ -39,7 +39,7 @@ public sealed class SettingsTests
     [InlineData("broker.kafka.idle-timeout=soon", "broker.kafka.idle-timeout = soon is not a time, such as 500ms, 10s, 5m, 12h or 7d")]
     [InlineData("broker.topics.auto-create=perhaps", "broker.topics.auto-create = perhaps is not one of: on, off, true, false")]
     [InlineData("broker.log.retention-age=forever", "broker.log.retention-age = forever is not a time")]
-    public void A_setting_that_cannot_be_read_is_named_with_its_value(string setting, string message) =>
+    public void Unparsable_setting_is_reported_with_its_value(string setting, string message) =>
         Assert.StartsWith(message, Assert.Throws<SettingsException>(() => Read(setting)).Message, StringComparison.Ordinal);
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void A_later_place_wins()
+    public void Later_source_overrides_an_earlier_one()
     {
         var options = new BrokerNodeOptions { Config = "broker { kafka.port = 1, node-id = 2, rack = a }", Set = ["broker.kafka.port=3", "broker.rack=b"], KafkaPort = 4 };
         var settings = BrokerSettings.Read(NodeConfig.Build(options));
@@ -67,7 +67,7 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public async Task A_node_that_cannot_use_a_setting_says_so_and_does_not_start()
+    public async Task Invalid_setting_fails_startup_with_a_message()
     {
         var cause = await Assert.ThrowsAsync<NodeStartException>(() => BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.kafka.connections-max=0"] }));
         Assert.Equal("--set: broker.kafka.connections-max = 0 is below the limit of 1. Raise it.", cause.Message);
@@ -84,7 +84,7 @@ public sealed class SettingsTests
         Assert.Equal("C:\\a b, c=d # e", Read("broker.rack=C:\\a b, c=d # e").Rack);
 
     [Fact]
-    public async Task A_value_that_cannot_be_used_is_named_with_its_line()
+    public async Task Invalid_value_is_reported_with_its_line()
     {
         var cause = await Assert.ThrowsAsync<NodeStartException>(() => BrokerNode.StartAsync(new BrokerNodeOptions { Config = "broker {\n  kafka.host = x\n  kafka.port = http\n}" }));
         Assert.Equal("configuration line 3: broker.kafka.port = http is not a whole number", cause.Message);
@@ -101,7 +101,7 @@ public sealed class SettingsTests
     [InlineData("brokr { node-id = 1 }", "brokr is unknown, and nothing refers to it. Did you mean broker?")]
     [InlineData("akak.loglevel = DEBUG", "akak is unknown, and nothing refers to it. Did you mean akka?")]
     [InlineData("node-id = 4", "node-id is unknown, and nothing refers to it. Did you mean broker.node-id?")]
-    public void A_key_that_there_is_not_is_named_with_the_nearest(string text, string message) =>
+    public void Unknown_key_is_reported_with_the_closest_match(string text, string message) =>
         Assert.StartsWith($"configuration: {message}", Assert.Throws<NodeStartException>(() => NodeConfig.Build(new BrokerNodeOptions { IsEmbedded = false, Config = text })).Message, StringComparison.Ordinal);
 
     [Theory]
@@ -109,7 +109,7 @@ public sealed class SettingsTests
     [InlineData("broker.io-dispatcher { throughput = 5, dedicated-thread-pool.thread-count = 5 }")]
     [InlineData("akka.what.only.akka = knows")]
     [InlineData("actorbroker.client.contact-points = []")]
-    public void What_others_read_may_be_set(string text) => NodeConfig.Build(new BrokerNodeOptions { IsEmbedded = false, Config = text });
+    public void Settings_of_other_components_are_accepted(string text) => NodeConfig.Build(new BrokerNodeOptions { IsEmbedded = false, Config = text });
 
     [Fact]
     public void An_application_may_keep_its_own_settings_beside_those_of_its_node() =>

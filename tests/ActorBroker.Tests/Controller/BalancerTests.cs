@@ -13,7 +13,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     private const int NoLimit = int.MaxValue;
 
     [Fact]
-    public void An_even_cluster_stays_as_it_is()
+    public void Balanced_cluster_is_unchanged()
     {
         Assert.Empty(Balancer.Plan(ClusterImage.Empty, NoLimit, NoLimit));
         Assert.Empty(Balancer.Plan(Images.OfNodes(1).WithPlacedTopic("orders", 7), NoLimit, NoLimit));
@@ -38,7 +38,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_topic_that_is_most_uneven_is_moved_first()
+    public void Most_skewed_topic_is_reassigned_first()
     {
         var image = Images.OfNodes(2).WithTopicOn("even", 1, 1, 2, 2).WithTopicOn("uneven", 1, 1);
 
@@ -55,7 +55,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_drained_partition_goes_where_its_topic_is_least()
+    public void Drained_partition_goes_to_the_node_with_the_fewest_of_its_topic()
     {
         var image = Images.OfNodes(3).WithTopicOn("orders", 1, 3).WithTopicOn("other", 2).WithStatus(3, NodeStatus.Draining);
 
@@ -71,7 +71,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void An_offline_node_gives_and_takes_nothing()
+    public void Offline_node_is_neither_source_nor_target()
     {
         var image = Images.OfNodes(3).WithTopicOn("orders", 1, 1, 1, 1, 1, 1, 2, 2, 2, 2).WithStatus(1, NodeStatus.Offline);
 
@@ -80,7 +80,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Partitions_without_leader_or_with_more_replicas_stay()
+    public void Leaderless_and_replicated_partitions_are_not_reassigned()
     {
         var leaderless = Images.Partition(0, 1) with { Leader = NodeId.None };
         var image = Images.OfNodes(3).WithTopic("orders", leaderless, Images.Partition(1, 1, 2), Images.Partition(2, 1, 2), Images.Partition(3, 1));
@@ -89,7 +89,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_node_full_of_what_must_stay_does_not_keep_the_others_uneven()
+    public void Node_full_of_unmovable_partitions_does_not_block_balancing_the_others()
     {
         var replicated = Enumerable.Range(0, 100).Select(number => Images.Partition(number, 1, 4)).ToArray();
         var image = Images.OfNodes(4).WithStatus(4, NodeStatus.Offline)
@@ -99,7 +99,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_node_in_the_middle_does_not_fill_up_those_that_wait_for_the_fullest()
+    public void Average_node_does_not_fill_targets_that_wait_for_the_fullest_node()
     {
         var image = Images.OfNodes(4).WithTopicOn("orders", [.. Enumerable.Repeat(1, 100), .. Enumerable.Repeat(2, 30)]);
 
@@ -107,7 +107,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Moves_under_way_count_and_are_not_planned_again()
+    public void Ongoing_reassignments_are_counted_and_not_planned_again()
     {
         var image = Images.OfNodes(3).WithTopic("orders",
             [Images.Partition(0, 1).Moving(2), .. Enumerable.Range(1, 8).Select(number => Images.Partition(number, 1))]);
@@ -120,7 +120,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Nodes_that_come_and_go_leave_an_even_cluster_behind()
+    public void Cluster_is_balanced_after_nodes_join_and_leave()
     {
         var image = Images.OfNodes(1);
         for (var i = 0; i < 20; i++) image = image.WithPlacedTopic($"topic-{i}", 1 + i);
@@ -135,7 +135,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Every_cluster_comes_to_rest_in_balance_within_the_limits() => Images.Holds(Cases, input =>
+    public void Every_cluster_converges_to_balance_within_the_limits() => Images.Holds(Cases, input =>
     {
         var settled = Settle(input.Image, input.MovesMax, input.MovesPerNodeMax);
 
@@ -145,7 +145,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     }, runs: 200);
 
     [Fact]
-    public void Moves_of_ten_thousand_partitions_are_planned_at_once()
+    public void Reassignments_for_ten_thousand_partitions_are_planned_at_once()
     {
         var image = Images.OfNodes(5);
         for (var i = 0; i < 1000; i++) image = image.WithTopicOn($"topic-{i}", 1, 2, 3, 4, 5, 1, 2, 3, 4, 5);
@@ -159,7 +159,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_large_cluster_at_rest_stays_as_it_is()
+    public void Large_balanced_cluster_is_unchanged()
     {
         var image = Images.OfNodes(10);
         for (var i = 0; i < 50; i++) image = image.WithPlacedTopic($"topic-{i}", 1000);
@@ -187,7 +187,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
     /// <summary>Executes plans until none is left. One reassignment completes between two plans, so most plans see ongoing reassignments.</summary>
     private static ClusterImage Settle(ClusterImage image, int movesMax, int movesPerNodeMax)
     {
-        var underWay = new Queue<Balancer.PlannedMove>();
+        var underWay = new Queue<Balancer.PlannedReassignment>();
         // A reassignment either drains a node or evens out two online nodes, so each partition needs only a few.
         for (var rounds = 4 * image.PartitionCount + 10; ; rounds--)
         {
@@ -205,7 +205,7 @@ public sealed class BalancerTests(ITestOutputHelper output)
         }
     }
 
-    private static ClusterImage Begin(ClusterImage image, Balancer.PlannedMove move) => Change(image, move, partition =>
+    private static ClusterImage Begin(ClusterImage image, Balancer.PlannedReassignment move) => Change(image, move, partition =>
     {
         Assert.Null(partition.Move);
         Assert.Equal(move.From, Assert.Single(partition.Replicas));
@@ -215,10 +215,10 @@ public sealed class BalancerTests(ITestOutputHelper output)
         return partition with { Move = new PartitionMove(1, move.From, move.To) };
     });
 
-    private static ClusterImage End(ClusterImage image, Balancer.PlannedMove move) => Change(image, move, partition =>
+    private static ClusterImage End(ClusterImage image, Balancer.PlannedReassignment move) => Change(image, move, partition =>
         partition with { Replicas = [move.To], Leader = move.To, Epoch = new LeaderEpoch(partition.Epoch.Value + 1), Move = null });
 
-    private static ClusterImage Change(ClusterImage image, Balancer.PlannedMove move, Func<PartitionImage, PartitionImage> change)
+    private static ClusterImage Change(ClusterImage image, Balancer.PlannedReassignment move, Func<PartitionImage, PartitionImage> change)
     {
         var topic = image.Topic(move.Partition.Topic)!;
         var number = move.Partition.Partition;
@@ -233,6 +233,6 @@ public sealed class BalancerTests(ITestOutputHelper output)
         Assert.InRange(image.Imbalance(), 0, Math.Max(1, 0.05 * mean));
     }
 
-    private static string Text(IEnumerable<Balancer.PlannedMove> moves) =>
+    private static string Text(IEnumerable<Balancer.PlannedReassignment> moves) =>
         string.Join(", ", moves.Select(move => $"{move.Partition} {move.From}>{move.To}"));
 }

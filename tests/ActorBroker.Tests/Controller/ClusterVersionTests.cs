@@ -17,14 +17,14 @@ public sealed class ClusterVersionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_version_rises_once_when_the_last_node_is_upgraded(bool isOnline)
+    public void Cluster_version_is_bumped_once_when_the_last_node_is_upgraded(bool isOnline)
     {
         _leader.Have(new NodeStatusChanged(3, isOnline, IsDrained: false, IsLeaving: false));
-        _leader.Peers.Reads(new NodeId(3), Current - 1);
+        _leader.Peers.SetVersion(new NodeId(3), Current - 1);
         _registry.RaiseClusterVersion();
         Assert.Empty(_leader.Proposed);
 
-        _leader.Peers.Reads(new NodeId(3), Current);
+        _leader.Peers.SetVersion(new NodeId(3), Current);
         _registry.RaiseClusterVersion();
         _registry.RaiseClusterVersion();
 
@@ -36,7 +36,7 @@ public sealed class ClusterVersionTests
     [Fact]
     public void An_older_node_is_refused_after_the_upgrade()
     {
-        var client = new Letterbox();
+        var client = new RecordingActorRef();
         var request = new RegisterNode(4, FakeMetadataLeader.FolderOf(4), Guid.Empty, 0, "h", 1, null, FakeMetadataLeader.AddressOf(4));
         _registry.RaiseClusterVersion();
 

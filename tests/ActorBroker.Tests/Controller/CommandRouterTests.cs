@@ -8,8 +8,8 @@ public sealed class CommandRouterTests
 {
     private static readonly TimeSpan Start = TimeSpan.FromHours(1);
     private readonly List<IReply> _delivered = [];
-    private readonly Letterbox _leader = new();
-    private readonly Letterbox _client = new();
+    private readonly RecordingActorRef _leader = new();
+    private readonly RecordingActorRef _client = new();
     private readonly CommandRouter _router;
     private LeaderLink? _link;
 
@@ -21,43 +21,43 @@ public sealed class CommandRouterTests
             Assert.Same(_client, client);
             _delivered.Add(reply);
         });
-        _router.ImageMoved(5);
+        _router.OnImagePublished(5);
     }
 
     [Fact]
-    public void A_reply_waits_until_the_image_shows_what_was_done()
+    public void Reply_waits_until_the_image_reflects_the_change()
     {
         var call = Send(1).Call;
-        _router.Answered(new CommandAnswered(call, 10, Gone(1)));
-        _router.ImageMoved(9);
+        _router.Responded(new CommandResponded(call, 10, Gone(1)));
+        _router.OnImagePublished(9);
         Assert.Empty(_delivered);
 
-        _router.ImageMoved(10);
+        _router.OnImagePublished(10);
 
         Assert.Equal([Gone(1)], _delivered);
-        _router.ImageMoved(11);
+        _router.OnImagePublished(11);
         Assert.Single(_delivered);
     }
 
     [Fact]
-    public void Replies_that_the_image_shows_are_given_at_once_and_once()
+    public void Reply_that_the_image_reflects_is_delivered_immediately_and_once()
     {
         var (first, second) = (Send(1).Call, Send(2).Call);
 
-        _router.Answered(new CommandAnswered(second, 5, Gone(2)));
-        _router.Answered(new CommandAnswered(second, 5, Gone(2)));
-        _router.Answered(new CommandAnswered(first, 6, Gone(1)));
-        _router.ImageMoved(6);
+        _router.Responded(new CommandResponded(second, 5, Gone(2)));
+        _router.Responded(new CommandResponded(second, 5, Gone(2)));
+        _router.Responded(new CommandResponded(first, 6, Gone(1)));
+        _router.OnImagePublished(6);
 
         Assert.Equal([Gone(2), Gone(1)], _delivered);
     }
 
     [Fact]
-    public void All_who_wait_are_answered_when_the_controller_stops()
+    public void Pending_commands_get_a_response_when_the_controller_stops()
     {
         var done = Send(1).Call;
         Send(2);
-        _router.Answered(new CommandAnswered(done, 10, Gone(1)));
+        _router.Responded(new CommandResponded(done, 10, Gone(1)));
 
         _router.Abandon();
 
@@ -67,21 +67,21 @@ public sealed class CommandRouterTests
     }
 
     [Fact]
-    public void Commands_of_a_leader_that_is_lost_are_refused_and_late_answers_ignored()
+    public void Commands_to_a_lost_leader_fail_and_late_responses_are_ignored()
     {
-        var (open, answered) = (Send(1).Call, Send(2).Call);
-        _router.Answered(new CommandAnswered(answered, 9, Gone(2)));
+        var (open, responded) = (Send(1).Call, Send(2).Call);
+        _router.Responded(new CommandResponded(responded, 9, Gone(2)));
 
         ChangeLeader(null);
 
         Assert.Equal(ControllerError.NotAvailable, Assert.IsType<ControllerRefused>(Assert.Single(_delivered)).Error);
-        _router.Answered(new CommandAnswered(open, 5, Gone(1)));
-        _router.ImageMoved(9);
+        _router.Responded(new CommandResponded(open, 5, Gone(1)));
+        _router.OnImagePublished(9);
         Assert.Equal([Gone(2)], _delivered.Skip(1));    // this command succeeded, and its client gets the response
     }
 
     [Fact]
-    public void Commands_wait_for_a_leader_in_order_and_not_for_ever()
+    public void Commands_wait_for_a_leader_in_order_until_a_timeout()
     {
         ChangeLeader(null);
         _router.Send(Command(1), _client, Start);
@@ -100,9 +100,9 @@ public sealed class CommandRouterTests
     public void Command_with_a_timeout_is_retried_at_the_next_leader_until_the_timeout()
     {
         var first = Send(1, TimeSpan.FromSeconds(60));
-        _router.Answered(new CommandAnswered(first.Call, 0, new ControllerRefused(default, ControllerError.NotAvailable, "Busy.")));
+        _router.Responded(new CommandResponded(first.Call, 0, new ControllerRefused(default, ControllerError.NotAvailable, "Busy.")));
         ChangeLeader(null);
-        _router.ImageMoved(8);
+        _router.OnImagePublished(8);
         _router.OnTick(Start + TimeSpan.FromSeconds(59));
         ChangeLeader(new LeaderLink(_leader, true));
 
@@ -128,7 +128,7 @@ public sealed class CommandRouterTests
     }
 
     [Fact]
-    public void A_command_is_sent_again_until_it_is_answered_and_not_for_ever()
+    public void Command_is_resent_until_a_response_or_a_timeout()
     {
         var sent = Send(1);
 
@@ -140,12 +140,12 @@ public sealed class CommandRouterTests
         _router.OnTick(Start + TimeSpan.FromSeconds(30));
         Assert.Empty(_leader.Take());
 
-        _router.Answered(new CommandAnswered(sent.Call, 5, Gone(1)));
+        _router.Responded(new CommandResponded(sent.Call, 5, Gone(1)));
         Assert.Equal([Gone(1)], _delivered);
     }
 
     [Fact]
-    public void Another_process_of_the_node_uses_other_numbers()
+    public void Restarted_node_uses_different_command_ids()
     {
         new CommandRouter(Guid.NewGuid(), _client, () => _link, (_, _) => { }).Send(Command(1), _client, Start);
 
@@ -153,7 +153,7 @@ public sealed class CommandRouterTests
     }
 
     [Fact]
-    public void Ten_thousand_commands_wait_and_no_more()
+    public void At_most_ten_thousand_commands_are_pending()
     {
         for (var call = 0; call <= 10_000; call++)
         {

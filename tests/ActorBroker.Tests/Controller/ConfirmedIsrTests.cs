@@ -19,7 +19,7 @@ public sealed class ConfirmedIsrTests
     private readonly HashSet<int> _awaitingVote = [];
     private readonly IsrManager _isr;
     private readonly Guid _topic;
-    private PeersSeen _sessions = PeersSeen.Empty;
+    private PeerLiveness _sessions = PeerLiveness.Empty;
 
     public ConfirmedIsrTests()
     {
@@ -146,7 +146,7 @@ public sealed class ConfirmedIsrTests
     [InlineData(false, 2, 3)]
     [InlineData(true, 1, 2)]
     [InlineData(true, 2, 3, 1)]
-    public void Records_are_in_doubt_when_a_majority_with_the_leader_is_emptied(bool mayHaveLost, params int[] emptied)
+    public void Loss_is_suspected_when_a_majority_including_the_leader_is_emptied(bool mayHaveLost, params int[] emptied)
     {
         Array.ForEach(emptied, node => Register(node, SecondProcess, isEmpty: true));
 
@@ -154,7 +154,7 @@ public sealed class ConfirmedIsrTests
     }
 
     [Fact]
-    public void Election_without_the_emptied_replica_ends_the_doubt()
+    public void Election_without_the_emptied_replica_clears_the_suspected_loss()
     {
         Register(1, SecondProcess, isEmpty: true);
         Register(2, SecondProcess, isEmpty: true);
@@ -252,7 +252,7 @@ public sealed class ConfirmedIsrTests
 
     private MoveRefusal? AcceptLoss()
     {
-        new LossKeeper(_leader).Elect(new ElectRemaining(default, [new TopicPartition("orders", 0)]), FakeMetadataLeader.Sender);
+        new UncleanElectionManager(_leader).Elect(new ElectRemaining(default, [new TopicPartition("orders", 0)]), FakeMetadataLeader.Sender);
         _leader.Commit();
         return _leader.OneReply<MovesPlanned>().Refusals.Single();
     }

@@ -23,7 +23,7 @@ public sealed class ControllerScaleTests
     public void An_idle_leader_does_not_scan_the_partitions()
     {
         Create(new TopicCommands(_leader), "orders", Partitions);
-        var moves = new MoveKeeper(_leader);
+        var moves = new ReassignmentManager(_leader);
         Tick();
         Tick();
 
@@ -51,7 +51,7 @@ public sealed class ControllerScaleTests
     public void Lost_replicas_are_rebuilt_with_one_record_at_linear_cost()
     {
         var topic = _leader.HaveReplicated("orders", Partitions, 1, 2, 3);
-        var moves = new MoveKeeper(_leader);
+        var moves = new ReassignmentManager(_leader);
         for (var partition = 0; partition < Partitions; partition++)
         {
             moves.OnLost(new ReportReplicaLost(topic, partition, 3));
@@ -71,12 +71,12 @@ public sealed class ControllerScaleTests
             reports.Add(new FollowersLag(new TopicPartition("orders", partition), topic, new LeaderEpoch(1), [new NodeId(3)]));
         }
 
-        var full = reports.Take(_leader.Committed, PeersSeen.Empty)!;
+        var full = reports.Take(_leader.Committed, PeerLiveness.Empty)!;
         Assert.False(reports.IsNextDue(_leader.Committed));
         _leader.Have(full);
 
         Assert.True(reports.IsNextDue(_leader.Committed));
-        Assert.Single(reports.Take(_leader.Committed, PeersSeen.Empty)!.Partitions);
+        Assert.Single(reports.Take(_leader.Committed, PeerLiveness.Empty)!.Partitions);
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class ControllerSerializerTests
     private readonly ControllerSerializer _serializer = new(null!) { IsForLinks = true };
 
     [Fact]
-    public void Every_message_is_read_as_it_was_written()
+    public void Every_message_round_trips()
     {
         foreach (var sample in ControllerSamples.All())
         {
@@ -35,7 +35,7 @@ public sealed class ControllerSerializerTests
         object[] inside =
         [
             .. samples.OfType<RaftEnvelope>().Select(envelope => envelope.Message), .. samples.OfType<ForwardedCommand>().Select(forwarded => forwarded.Command),
-            .. samples.OfType<CommandAnswered>().Select(answer => answer.Reply),
+            .. samples.OfType<CommandResponded>().Select(response => response.Reply),
         ];
         var seen = samples.Concat(inside).Select(sample => sample.GetType()).ToHashSet();
         var all = typeof(IPeerMessage).Assembly.GetTypes().Concat(typeof(RaftMessage).Assembly.GetTypes()).Where(type => !type.IsAbstract
@@ -50,7 +50,7 @@ public sealed class ControllerSerializerTests
     [InlineData("command")]
     [InlineData("leave")]
     [InlineData("snapshot")]
-    public void What_nodes_tell_each_other_by_their_links_is_refused_from_anywhere_else(string manifest)
+    public void Peer_link_messages_are_rejected_from_other_sources(string manifest)
     {
         var sample = ControllerSamples.All().First(sample => _serializer.Manifest(sample) == manifest);
 
@@ -60,7 +60,7 @@ public sealed class ControllerSerializerTests
     }
 
     [Fact]
-    public void Records_travel_as_they_are()
+    public void Records_are_serialized_unchanged()
     {
         var records = Enumerable.Range(0, 100_000).Select(number => (byte)(number * 7)).ToArray();
         var sent = new RaftEnvelope(ControllerSamples.Id, ControllerSamples.Append) { Bytes = records };
@@ -76,9 +76,9 @@ public sealed class ControllerSerializerTests
     public void A_topic_of_ten_thousand_partitions_travels_in_one_message()
     {
         var partitions = Enumerable.Range(0, 10_000).Select(number => new PartitionImage(number, [new NodeId(number % 5)], new NodeId(number % 5), new LeaderEpoch(3)));
-        var sent = new CommandAnswered(1, 2, new TopicReady(ControllerSamples.Request, new TopicImage(ControllerSamples.Id, "orders", false, [.. partitions], ControllerSamples.Configs)));
+        var sent = new CommandResponded(1, 2, new TopicReady(ControllerSamples.Request, new TopicImage(ControllerSamples.Id, "orders", false, [.. partitions], ControllerSamples.Configs)));
         var bytes = _serializer.ToBinary(sent);
-        var read = (CommandAnswered)_serializer.FromBinary(bytes, "answered");
+        var read = (CommandResponded)_serializer.FromBinary(bytes, "answered");
 
         var topic = ((TopicReady)read.Reply).Topic;
         Assert.Equal(10_000, topic.Partitions.Length);
@@ -87,7 +87,7 @@ public sealed class ControllerSerializerTests
     }
 
     [Fact]
-    public void Twenty_thousand_damaged_messages_are_read_or_refused_and_nothing_else()
+    public void Twenty_thousand_corrupt_messages_are_either_parsed_or_rejected()
     {
         var random = new Random(4711);
         var samples = ControllerSamples.All().Select(sample => (Manifest: _serializer.Manifest(sample), Bytes: _serializer.ToBinary(sample))).ToArray();
@@ -132,7 +132,7 @@ public sealed class ControllerSerializerTests
     [InlineData("move-ready", """{"Move":null}""")]
     [InlineData("raft", "null")]
     [InlineData("System.String", "{}")]
-    public void What_lacks_something_is_refused(string manifest, string json)
+    public void Missing_required_field_is_rejected(string manifest, string json)
     {
         byte[] message = [.. BitConverter.GetBytes(Encoding.UTF8.GetByteCount(json)), .. Encoding.UTF8.GetBytes(json)];
 

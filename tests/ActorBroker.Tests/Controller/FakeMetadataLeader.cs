@@ -39,7 +39,7 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
         {
             _committed = _committed.Apply(Registered(node));
             Join(node);
-            Peers.Reads(new NodeId(node), MetadataState.EventsVersion);
+            Peers.SetVersion(new NodeId(node), MetadataState.EventsVersion);
         }
 
         Tip = _committed;
@@ -54,7 +54,7 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
     /// <summary>Nodes whose metadata replica does not respond.</summary>
     public HashSet<NodeId> Silent { get; } = [];
 
-    public bool IsHeard(NodeId node) => !Silent.Contains(node);
+    public bool IsResponsive(NodeId node) => !Silent.Contains(node);
 
     public ClusterPeers Peers { get; }
 
@@ -68,7 +68,7 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
     /// <summary>Events that wait for their commit.</summary>
     public IEnumerable<IMetadataEvent> Proposed => _proposals.SelectMany(proposal => proposal.Events);
 
-    public static CommandSender Sender { get; } = new(new Letterbox(), -1);
+    public static CommandSender Sender { get; } = new(new RecordingActorRef(), -1);
 
     public static string AddressOf(int node) => $"akka.tcp://actorbroker@10.0.0.{node}:2552";
 
@@ -154,7 +154,7 @@ internal sealed class FakeMetadataLeader : IMetadataLeader
     private void Follow(ImmutableHashSet<int> lost)
     {
         _lost = lost;
-        Peers.Follow(new MembersSeen([.. _members.Values.Select(member => member with { IsReachable = !lost.Contains(member.Node.Value) })]));
+        Peers.Follow(new MembershipView([.. _members.Values.Select(member => member with { IsReachable = !lost.Contains(member.Node.Value) })]));
     }
 
     /// <summary>A full member of the cluster.</summary>

@@ -10,28 +10,28 @@ public sealed class ForwardedCommandsTests
     private readonly ForwardedCommands _forwarded = new();
 
     [Fact]
-    public void A_command_is_carried_out_once_and_answered_as_often_as_it_comes()
+    public void Command_is_executed_once_and_every_retry_gets_the_response()
     {
-        var answer = new CommandAnswered(7, 3, new TopicGone(default, "orders", Guid.Empty));
+        var response = new CommandResponded(7, 3, new TopicGone(default, "orders", Guid.Empty));
 
         Assert.True(_forwarded.TryBegin(Sender, out _));
         Assert.False(_forwarded.TryBegin(Sender, out var none));
-        _forwarded.Answered(Sender, answer, TimeSpan.Zero);
+        _forwarded.Responded(Sender, response, TimeSpan.Zero);
         _forwarded.Expire(TimeSpan.FromSeconds(20));
         Assert.False(_forwarded.TryBegin(Sender, out var known));
 
-        Assert.Equal((null, answer), (none, known));
+        Assert.Equal((null, response), (none, known));
         Assert.True(_forwarded.TryBegin(Sender with { Call = 8 }, out _));
     }
 
     [Fact]
-    public void Answers_expire_and_pending_commands_do_not()
+    public void Responses_expire_and_pending_commands_do_not()
     {
         _forwarded.TryBegin(Sender, out _);
         _forwarded.Expire(TimeSpan.FromSeconds(60));
         Assert.False(_forwarded.TryBegin(Sender, out _));
 
-        _forwarded.Answered(Sender, new CommandAnswered(7, 3, new QuotaChanged(default)), TimeSpan.FromSeconds(60));
+        _forwarded.Responded(Sender, new CommandResponded(7, 3, new QuotaChanged(default)), TimeSpan.FromSeconds(60));
         _forwarded.Expire(TimeSpan.FromSeconds(91));
 
         Assert.True(_forwarded.TryBegin(Sender, out _));

@@ -25,7 +25,7 @@ public sealed class GroupConfigCommandsTests
     [Fact]
     public void Nothing_is_written_while_a_node_of_1_0_0_runs()
     {
-        _leader.Peers.Reads(new NodeId(2), MetadataState.DeliverySince);
+        _leader.Peers.SetVersion(new NodeId(2), MetadataState.DeliverySince);
         Change(GroupConfigured.SessionTimeout, 60_000);
         _leader.Commit();
 

@@ -8,9 +8,9 @@ namespace ActorBroker.Tests.Controller;
 public sealed class ImageHostingTests : TestKit
 {
     [Fact]
-    public void Partitions_are_told_who_is_to_lead_when_only_the_order_of_their_replicas_changes()
+    public void Partitions_learn_the_preferred_leader_when_only_the_replica_order_changes()
     {
-        var hosting = new ImageHosting(TestActor, TestActor);
+        var hosting = new PartitionAssignmentPublisher(TestActor, TestActor);
         var before = MetadataState.Empty.Apply(new TopicCreated(new Guid(1, 0, 0, new byte[8]), "orders", false, [[1, 2, 3]], []));
         hosting.Begin(before.Image);
         var placed = new PartitionsPlaced([new PlacedPartition(before.Image.Topic("orders")!.Id, 0, -1, [2, 1, 3])]);

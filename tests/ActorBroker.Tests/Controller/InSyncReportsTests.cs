@@ -9,7 +9,7 @@ namespace ActorBroker.Tests.Controller;
 /// <summary>Node 1 leads a partition that nodes 2 and 3 have as well.</summary>
 public sealed class InSyncReportsTests
 {
-    private static readonly PeersSeen Sessions = new(PeersSeen.Empty.Sessions.Add(2, new(1, 2)).Add(3, new(1, 3)));
+    private static readonly PeerLiveness Sessions = new(PeerLiveness.Empty.Sessions.Add(2, new(1, 2)).Add(3, new(1, 3)));
 
     private readonly FakeMetadataLeader _leadership = new();
     private readonly InSyncReports _reports = new(new NodeId(1));
@@ -18,7 +18,7 @@ public sealed class InSyncReportsTests
     public InSyncReportsTests() => _topic = _leadership.HaveReplicated("orders", 1, 1, 2, 3);
 
     [Fact]
-    public void What_lags_is_told_until_the_image_says_so_and_again_when_it_has_caught_up()
+    public void Lagging_replica_is_reported_until_the_image_reflects_it_and_again_after_catching_up()
     {
         Lag(1, 3);
         Assert.NotNull(Take());
@@ -32,7 +32,7 @@ public sealed class InSyncReportsTests
     }
 
     [Fact]
-    public void A_replica_that_is_back_before_the_image_has_said_that_it_lags_does_not_lag_for_ever()
+    public void Replica_that_catches_up_before_the_image_shows_its_lag_rejoins_the_ISR()
     {
         Lag(1, 3);
         var underWay = Take()!;
@@ -44,7 +44,7 @@ public sealed class InSyncReportsTests
     }
 
     [Fact]
-    public void A_replica_that_has_caught_up_before_its_node_counts_as_online_does_not_lag_for_ever()
+    public void Replica_that_catches_up_before_its_node_is_online_rejoins_the_ISR()
     {
         Lag(1, 3);
         _leadership.Have(Take()!);
@@ -57,7 +57,7 @@ public sealed class InSyncReportsTests
     }
 
     [Fact]
-    public void Whoever_is_offline_is_told_of_when_it_is_back_and_still_lags()
+    public void Offline_replica_is_reported_if_it_still_lags_on_its_return()
     {
         _leadership.Have(new NodeStatusChanged(3, false, false, false));
         Lag(1, 3);
@@ -68,7 +68,7 @@ public sealed class InSyncReportsTests
     }
 
     [Fact]
-    public void A_leader_that_is_not_known_yet_waits_and_one_that_is_replaced_is_silent()
+    public void Unconfirmed_leader_waits_and_a_deposed_leader_reports_nothing()
     {
         Lag(2, 3);
         Assert.Null(Take());

@@ -11,7 +11,7 @@ public sealed class LeaderBalancerTests
     public void Cluster_without_registered_nodes_needs_no_change() => Assert.Empty(LeaderBalancer.Plan(ClusterImage.Empty, 10));
 
     [Fact]
-    public void What_was_created_on_one_node_is_led_by_all_that_have_it()
+    public void Leadership_of_partitions_created_on_one_node_spreads_to_all_replicas()
     {
         var image = Images.OfNodes(3).WithTopic("orders", [.. Enumerable.Range(0, 6).Select(number => Images.Partition(number, 1, 2, 3))]);
 
@@ -19,7 +19,7 @@ public sealed class LeaderBalancerTests
     }
 
     [Fact]
-    public void Topics_of_one_partition_are_led_by_all_nodes_as_well()
+    public void Leadership_of_single_partition_topics_is_spread_too()
     {
         var image = Enumerable.Range(0, 9).Aggregate(Images.OfNodes(3), (image, number) => image.WithTopic($"t{number}", Images.Partition(0, 1, 2, 3)));
 
@@ -27,7 +27,7 @@ public sealed class LeaderBalancerTests
     }
 
     [Fact]
-    public void What_people_have_placed_what_lags_and_what_moves_stays()
+    public void Manually_assigned_lagging_and_reassigning_partitions_keep_their_leader()
     {
         var partition = Images.Partition(0, 1, 2, 3);
         var image = Images.OfNodes(3).WithTopic(
@@ -40,7 +40,7 @@ public sealed class LeaderBalancerTests
     }
 
     [Fact]
-    public void Carrying_out_what_is_planned_ends_and_new_topics_hardly_change() => Images.Holds(
+    public void Leader_balancing_converges_and_barely_changes_new_topics() => Images.Holds(
         Gen.Choose(3, 6).Zip(Gen.Choose(1, 30)).Zip(Gen.Choose(1, 30)), input =>
         {
             var ((nodes, first), second) = input;

@@ -15,14 +15,14 @@ public sealed class LeaderReportsTests
     public LeaderReportsTests() => _leadership.Have(new TopicCreated(_topic, "orders", false, [[2], [2], [3]], []));
 
     [Fact]
-    public void Who_leads_a_new_partition_first_has_nothing_to_tell()
+    public void Initial_leader_of_a_new_partition_reports_nothing()
     {
         Assert.False(Add(0, 1));
         Assert.Null(_reports.TakeAll());
     }
 
     [Fact]
-    public void What_comes_together_is_told_together_and_again_until_the_image_says_so()
+    public void Elections_are_batched_and_reported_until_the_image_reflects_them()
     {
         Assert.True(Add(0, 2));
         Assert.False(Add(1, 2));
@@ -38,7 +38,7 @@ public sealed class LeaderReportsTests
     }
 
     [Fact]
-    public void A_later_epoch_is_told_though_the_earlier_one_is_known()
+    public void Later_epoch_is_reported_even_if_the_earlier_one_is_known()
     {
         Add(0, 2);
         _leadership.Have(_reports.TakeAll()!);
@@ -51,7 +51,7 @@ public sealed class LeaderReportsTests
     }
 
     [Fact]
-    public void Who_was_elected_before_another_has_nothing_to_tell()
+    public void Superseded_leader_reports_nothing()
     {
         var topic = _leadership.HaveReplicated("payments", 1, 1, 2, 3);
         LeaderElected Elected(int epoch) => new(new TopicPartition("payments", 0), topic, new NodeId(2), new LeaderEpoch(epoch));
@@ -65,7 +65,7 @@ public sealed class LeaderReportsTests
     }
 
     [Fact]
-    public void What_is_deleted_or_elsewhere_is_told_no_more()
+    public void Deleted_or_reassigned_partition_is_no_longer_reported()
     {
         Add(0, 2);
         Add(2, 2);    // reassigned

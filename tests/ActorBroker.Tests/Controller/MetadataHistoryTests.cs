@@ -18,7 +18,7 @@ public sealed class MetadataHistoryTests : SessionKit
             .With(new TopicImage(id, "t", false, [new PartitionImage(0, [one, two], one, new(1))], []));
         IMetadataEvent offline = new NodeStatusChanged(2, IsAlive: false, IsDrained: false, IsLeaving: false);
         IMetadataEvent leaderless = new InSyncChanged([new LaggingReplicas(id, 0, 1, [1, 2])]);
-        var (state, trail) = (new MetadataState(image, 0, 1), new EventTrail(Client, one, Node().Clock));
+        var (state, trail) = (new MetadataState(image, 0, 1), new EventRecorder(Client, one, Node().Clock));
 
         foreach (var change in isOfflineFirst ? new[] { offline, leaderless } : [leaderless, offline])
         {

@@ -12,7 +12,7 @@ public sealed class NodeIdentityTests
 {
     private static readonly Guid OtherFolder = FolderOf(77);
     private readonly FakeMetadataLeader _leader = new();
-    private readonly Letterbox _client = new();
+    private readonly RecordingActorRef _client = new();
     private readonly NodeRegistry _registry;
 
     public NodeIdentityTests() => _registry = new NodeRegistry(_leader, () => new StoredMembership(-1, -1, [new(1, 0)], []));
@@ -149,7 +149,7 @@ public sealed class NodeIdentityTests
         }
     }
 
-    private void See(params ClusterMember[] members) => _leader.Peers.Follow(new MembersSeen([.. members]));
+    private void See(params ClusterMember[] members) => _leader.Peers.Follow(new MembershipView([.. members]));
 
     private NodeImage Node(int node) => _leader.Committed.Nodes[new NodeId(node)];
 

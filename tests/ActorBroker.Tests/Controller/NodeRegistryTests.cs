@@ -10,14 +10,14 @@ namespace ActorBroker.Tests.Controller;
 public sealed class NodeRegistryTests
 {
     private readonly FakeMetadataLeader _leadership = new();
-    private readonly Letterbox _client = new();
+    private readonly RecordingActorRef _client = new();
     private readonly NodeRegistry _registry;
     private StoredReplica[] _voters = [new(1, 0), new(2, 0)];
 
     public NodeRegistryTests() => _registry = new NodeRegistry(_leadership, () => new StoredMembership(-1, -1, _voters, []));
 
     [Fact]
-    public void A_new_node_is_accepted_when_its_place_is_committed()
+    public void New_node_is_accepted_when_its_registration_is_committed()
     {
         _registry.Register(Registration(4), _client);
         _registry.Register(Registration(4), _client);
@@ -32,7 +32,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void A_node_that_is_back_is_accepted_only_by_a_leader_that_can_still_commit()
+    public void Returning_node_is_accepted_only_by_a_leader_that_can_still_commit()
     {
         // This leader's committed state may be stale. Committing a record of its own proves that it is current.
         _registry.Register(Registration(2) with { ClusterId = FakeMetadataLeader.ClusterId }, _client);
@@ -48,7 +48,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void A_number_that_another_running_node_has_is_refused()
+    public void Id_of_another_running_node_is_rejected()
     {
         var request = Registration(2) with { AkkaAddress = FakeMetadataLeader.AddressOf(9) };
         _registry.Register(request, _client);
@@ -60,7 +60,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void A_node_that_comes_back_elsewhere_is_let_in_once_its_old_self_is_gone()
+    public void Node_at_a_new_address_is_accepted_once_its_old_process_is_gone()
     {
         _leadership.Lost(2);
         _registry.Register(Registration(2) with { AkkaAddress = FakeMetadataLeader.AddressOf(9), Host = "elsewhere" }, _client);
@@ -71,7 +71,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void A_folder_of_another_cluster_is_refused()
+    public void Data_directory_of_another_cluster_is_rejected()
     {
         _registry.Register(Registration(4) with { ClusterId = Guid.NewGuid() }, _client);
 
@@ -80,7 +80,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void A_node_with_an_empty_folder_is_another_replica()
+    public void Node_with_an_empty_directory_is_a_new_replica()
     {
         var folder = Guid.NewGuid();
         _registry.Register(Registration(2) with { FolderId = folder }, _client);
@@ -92,7 +92,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void A_forgotten_node_with_an_empty_folder_is_not_the_voter_that_it_was()
+    public void Removed_node_with_an_empty_directory_is_not_its_former_voter()
     {
         // Node 3 left while it was still a voter, and has lost its votes.
         _voters = [new(1, 0), new(3, 4)];
@@ -105,7 +105,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void A_forgotten_node_with_its_metadata_is_who_it_was()
+    public void Removed_node_with_its_metadata_keeps_its_identity()
     {
         _voters = [new(1, 0), new(3, 4)];
         _leadership.Have(new NodeRemoved(3));
@@ -117,7 +117,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void A_node_that_was_removed_and_is_back_is_as_it_was()
+    public void Decommissioned_node_that_returns_with_its_data_is_reinstated()
     {
         _leadership.Lost(2);
         _leadership.Have(new NodeStatusChanged(2, false, false, false, IsGivenUp: true));
@@ -128,7 +128,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void A_node_that_may_contradict_the_others_comes_back_only_with_an_empty_folder()
+    public void Node_with_possibly_conflicting_data_rejoins_only_with_an_empty_directory()
     {
         _leadership.Lost(2);
         _leadership.Have(new NodeStatusChanged(2, false, false, false, IsGivenUp: true), new ReplicasGivenUp([], [FakeMetadataLeader.FolderOf(2)]));
@@ -155,7 +155,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void The_last_node_that_is_used_cannot_be_drained()
+    public void Last_usable_node_cannot_be_drained()
     {
         _leadership.Have(new NodeStatusChanged(2, true, true, false), new NodeStatusChanged(3, false, false, false));
 
@@ -165,7 +165,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void Draining_is_answered_when_it_is_stored_or_not_known_to_be()
+    public void Drain_responds_when_it_is_committed_or_its_outcome_is_unknown()
     {
         _registry.Drain(new DrainNode(new RequestId(1, 0), new NodeId(9), true), FakeMetadataLeader.Sender);
         Assert.Equal(ControllerError.UnknownNode, _leadership.OneReply<ControllerRefused>().Error);
@@ -177,7 +177,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void A_voter_may_go_when_another_has_its_vote_and_is_forgotten_when_it_has_no_partition()
+    public void Voter_may_leave_once_replaced_and_is_removed_once_it_has_no_partitions()
     {
         Assert.Equal(new LeaveProgress(0, false), Leave(2));
         _leadership.Commit();
@@ -193,7 +193,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void A_node_may_go_and_keeps_its_place_when_others_have_what_it_has()
+    public void Node_with_replicated_data_may_leave_and_stays_registered()
     {
         _leadership.HaveReplicated("orders", 2, 2, 1, 3);
         _voters = [new(1, 0)];
@@ -224,7 +224,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void The_last_node_goes_with_what_it_has()
+    public void Last_node_may_leave_with_its_data()
     {
         _leadership.HaveTopic("orders", 2);
         _leadership.Have(new NodeStatusChanged(1, false, false, false), new NodeStatusChanged(3, true, false, true));
@@ -239,7 +239,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void A_node_that_stops_saying_that_it_leaves_is_used_again()
+    public void Node_that_is_no_longer_leaving_is_used_again()
     {
         Leave(2);
         _leadership.Commit();
@@ -258,7 +258,7 @@ public sealed class NodeRegistryTests
     }
 
     [Fact]
-    public void Nodes_go_and_come_with_the_members_of_the_cluster()
+    public void Node_status_follows_cluster_membership()
     {
         _leadership.Lost(2);
         _registry.OnTick();

@@ -11,7 +11,7 @@ namespace ActorBroker.Tests.Controller;
 public sealed class PlacementTests(ITestOutputHelper output)
 {
     [Fact]
-    public void Partitions_of_a_new_topic_go_round_the_nodes()
+    public void New_partitions_are_placed_round_robin()
     {
         Assert.Equal("1 | 2 | 3 | 1 | 2", Text(Placement.Assign(Images.OfNodes(3), 5, 1, null)));
         Assert.Equal("1 2 | 3 1 | 2 3", Text(Placement.Assign(Images.OfNodes(3), 3, 2, null)));
@@ -21,7 +21,7 @@ public sealed class PlacementTests(ITestOutputHelper output)
     public void No_partitions_need_no_replicas() => Assert.Equal("", Text(Placement.Assign(Images.OfNodes(1), 0, 1, null)));
 
     [Fact]
-    public void Fewer_nodes_than_replicas_give_nothing()
+    public void Placement_fails_with_fewer_nodes_than_replicas()
     {
         var image = Images.Of(Images.Node(1), Images.Node(2, status: NodeStatus.Draining), Images.Node(3, status: NodeStatus.Offline));
 
@@ -31,7 +31,7 @@ public sealed class PlacementTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_node_that_is_away_gets_replicas_where_the_others_are_too_few_and_leads_none()
+    public void Offline_node_gets_replicas_only_when_needed_and_leads_none()
     {
         var image = Images.OfNodes(3).WithStatus(1, NodeStatus.Offline);
 
@@ -41,7 +41,7 @@ public sealed class PlacementTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void More_partitions_fill_the_nodes_where_the_topic_is_not_yet()
+    public void Added_partitions_go_to_nodes_without_the_topic()
     {
         var image = Images.OfNodes(3).WithTopicOn("orders", 1, 1, 2);
 
@@ -57,7 +57,7 @@ public sealed class PlacementTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void A_partition_on_its_way_counts_where_it_goes()
+    public void Reassigning_partition_counts_towards_its_target()
     {
         var image = Images.OfNodes(2).WithTopic("orders", Images.Partition(0, 1).Moving(2));
 
@@ -75,7 +75,7 @@ public sealed class PlacementTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Nodes_that_are_away_are_chosen_last_and_each_node_once_for_a_partition() => Images.Holds(Cases, input =>
+    public void Offline_nodes_are_chosen_last_and_no_node_twice_per_partition() => Images.Holds(Cases, input =>
     {
         var (image, partitions, replicas) = input;
         var online = image.Nodes.Values.Where(node => node.Status == NodeStatus.Online).Select(node => node.Id).ToHashSet();

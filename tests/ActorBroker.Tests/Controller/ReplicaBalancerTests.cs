@@ -29,7 +29,7 @@ public sealed class ReplicaBalancerTests
     }
 
     [Fact]
-    public void What_people_have_placed_stays()
+    public void Manually_assigned_replicas_stay()
     {
         var image = Images.OfNodes(3).WithPlacedTopic("orders", 8, 3).With(Images.Node(4));
         var pinned = image.WithTopic("orders", [.. image.Partitions().Select(partition => partition with { Placed = [.. partition.Replicas] })]);
@@ -51,13 +51,13 @@ public sealed class ReplicaBalancerTests
         var image = Images.Of(Images.Node(1, "a"), Images.Node(2, "a"), Images.Node(3, "b"), Images.Node(4, "b"))
             .WithPlacedTopic("orders", 12, 3).With(Images.Node(5, "c"));
 
-        image = ReplicaBalancer.Plan(image, 100, 100).Aggregate(image, Carry);
+        image = ReplicaBalancer.Plan(image, 100, 100).Aggregate(image, Apply);
 
         Assert.All(image.Partitions(), each => Assert.Equal(["a", "b", "c"], each.Replicas.Select(node => image.Nodes[node].Rack).Order()));
     }
 
     [Fact]
-    public void Carrying_out_what_is_planned_ends_with_nodes_that_hold_as_much() => Images.Holds(
+    public void Replica_balancing_converges_to_equal_loads() => Images.Holds(
         Gen.Choose(3, 6).Zip(Gen.Choose(1, 4)).Zip(Gen.Choose(1, 30)), input =>
         {
             var ((nodes, more), partitions) = input;
@@ -67,14 +67,14 @@ public sealed class ReplicaBalancerTests
             while (ReplicaBalancer.Plan(image, 4, 2) is { Count: > 0 } moves)
             {
                 Assert.True(++rounds < 200);
-                image = moves.Aggregate(image, Carry);
+                image = moves.Aggregate(image, Apply);
             }
 
             Assert.InRange(image.Imbalance(), 0, 2);
             Assert.All(image.Partitions(), partition => Assert.Equal(partition.Replicas.Length, partition.Replicas.Distinct().Count()));
         });
 
-    private static ClusterImage Carry(ClusterImage image, Balancer.PlannedMove move)
+    private static ClusterImage Apply(ClusterImage image, Balancer.PlannedReassignment move)
     {
         var topic = image.Topic(move.Partition.Topic)!;
         var partition = topic.Partitions[move.Partition.Partition];

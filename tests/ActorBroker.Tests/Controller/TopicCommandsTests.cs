@@ -30,7 +30,7 @@ public sealed class TopicCommandsTests
     }
 
     [Fact]
-    public void A_silent_node_gets_no_partition_unless_nobody_else_is_there()
+    public void Unresponsive_node_gets_partitions_only_if_no_other_node_is_available()
     {
         _leadership.Silent.Add(new NodeId(2));
         _topics.Create(Topic("orders"), FakeMetadataLeader.Sender);
@@ -43,7 +43,7 @@ public sealed class TopicCommandsTests
     }
 
     [Fact]
-    public void A_second_topic_of_the_name_is_refused_before_the_first_is_committed()
+    public void Duplicate_topic_name_is_rejected_before_the_first_is_committed()
     {
         _topics.Create(Topic("orders"), FakeMetadataLeader.Sender);
 
@@ -54,7 +54,7 @@ public sealed class TopicCommandsTests
     }
 
     [Fact]
-    public void Whoever_waits_for_a_leader_that_is_lost_is_told_once()
+    public void Pending_command_gets_one_response_when_leadership_is_lost()
     {
         _topics.Create(Topic("proposed"), FakeMetadataLeader.Sender);
         _topics.ReserveProducerId(new ReserveProducerId(Id), FakeMetadataLeader.Sender);
@@ -67,7 +67,7 @@ public sealed class TopicCommandsTests
     }
 
     [Fact]
-    public void The_brokers_own_topics_stay_compacted()
+    public void Internal_topics_stay_compacted()
     {
         _topics.Create(Topic("__consumer_offsets") with { IsInternal = true }, FakeMetadataLeader.Sender);
         _leadership.Commit();
@@ -79,10 +79,10 @@ public sealed class TopicCommandsTests
     }
 
     [Fact]
-    public void What_older_nodes_cannot_read_waits_until_they_are_upgraded()
+    public void Values_that_older_nodes_cannot_read_wait_for_the_upgrade()
     {
         _leadership.HaveTopic("payments", 1);
-        _leadership.Peers.Reads(new NodeId(2), events: 1);
+        _leadership.Peers.SetVersion(new NodeId(2), events: 1);
         ConfigureTopic[] commands =
         [
             new(Id, "payments", [new("compression.type", SettingOperation.Set, "zstd")], IsWhole: false, ValidateOnly: false),
@@ -96,7 +96,7 @@ public sealed class TopicCommandsTests
             Assert.StartsWith("Node 2 runs an older version", refused.Message, StringComparison.Ordinal);
         }
 
-        _leadership.Peers.Reads(new NodeId(2), MetadataState.EventsVersion);
+        _leadership.Peers.SetVersion(new NodeId(2), MetadataState.EventsVersion);
         foreach (var command in commands)
         {
             _topics.Configure(command, FakeMetadataLeader.Sender);
@@ -108,7 +108,7 @@ public sealed class TopicCommandsTests
     }
 
     [Fact]
-    public void Trying_out_changes_nothing()
+    public void Validate_only_changes_nothing()
     {
         _topics.Create(Topic("orders") with { ValidateOnly = true }, FakeMetadataLeader.Sender);
         Assert.Equal(2, _leadership.OneReply<TopicReady>().Topic.Partitions.Length);
@@ -122,7 +122,7 @@ public sealed class TopicCommandsTests
     }
 
     [Fact]
-    public void What_cannot_be_is_refused_with_its_reason()
+    public void Invalid_command_is_rejected_with_its_reason()
     {
         _leadership.HaveTopic("full", [.. Enumerable.Repeat(1, 60)]);
 
@@ -150,7 +150,7 @@ public sealed class TopicCommandsTests
     [InlineData("1,1", null)]
     [InlineData("1,2,9", null)]
     [InlineData("", null)]
-    public void Explicit_replicas_are_as_many_for_each_partition_and_all_there(string assignment, int? partitions)
+    public void Explicit_assignment_needs_equal_replica_counts_and_existing_nodes(string assignment, int? partitions)
     {
         ImmutableArray<ImmutableArray<NodeId>> chosen =
             [.. assignment.Split('|').Select(nodes => nodes.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(node => new NodeId(int.Parse(node))).ToImmutableArray())];
@@ -174,7 +174,7 @@ public sealed class TopicCommandsTests
     [InlineData(null, 2, 3)]    // the third is offline, as during a restart
     [InlineData(null, 1, 1)]    // most replicas would be offline
     [InlineData(2, 3, 2)]
-    public void Where_nothing_is_said_a_topic_has_the_clusters_replication_factor(int? configured, int online, int expected)
+    public void Topic_defaults_to_the_cluster_replication_factor(int? configured, int online, int expected)
     {
         _leadership.Settings = _leadership.Settings with { DefaultReplicas = new DefaultReplicationFactor(configured) };
         _leadership.Have([.. Enumerable.Range(online + 1, 3 - online).Select(node => new NodeStatusChanged(node, false, false, false))]);
@@ -200,7 +200,7 @@ public sealed class TopicCommandsTests
     }
 
     [Fact]
-    public void A_silent_node_leads_no_new_partition()
+    public void Unresponsive_node_leads_no_new_partition()
     {
         _leadership.Silent.Add(new NodeId(2));
 
@@ -225,7 +225,7 @@ public sealed class TopicCommandsTests
     }
 
     [Fact]
-    public void A_topic_deleted_before_it_is_committed_was_there_all_the_same()
+    public void Topic_can_be_deleted_before_its_creation_is_committed()
     {
         _topics.Create(Topic("orders"), FakeMetadataLeader.Sender);
         _topics.Delete(new DeleteTopic(Id, "orders"), FakeMetadataLeader.Sender);
@@ -236,7 +236,7 @@ public sealed class TopicCommandsTests
     }
 
     [Fact]
-    public void No_producer_id_is_given_twice_whoever_leads()
+    public void Producer_ids_are_unique_across_leaders()
     {
         var seen = new HashSet<long>();
         for (var office = 0; office < 3; office++)

@@ -22,14 +22,14 @@ public sealed class WiderValuesTests
     {
         var (leader, sender) = (new FakeMetadataLeader(), FakeMetadataLeader.Sender);
         leader.HaveTopic("t", 1);
-        leader.Peers.Reads(new NodeId(2), peerVersion);
+        leader.Peers.SetVersion(new NodeId(2), peerVersion);
         var user = new QuotaEntity(QuotaEntity.User, "a");
         var rate = ImmutableDictionary<string, double?>.Empty.Add(QuotaKey.ProducerByteRate, 1);
         var policy = new SettingChange("cleanup.policy", SettingOperation.Set, isNew ? "" : " compact");
 
-        new AccessKeeper(leader).Change(new ChangeAccess(Id, [isNew ? GroupAcl : GroupAcl with { Principal = "User:a" }], []), sender);
-        new QuotaKeeper(leader).Change(new ChangeQuota(Id, isNew ? QuotaEntity.Pair("a", "b") : user, rate, false), sender);
-        new QuotaKeeper(leader).Change(new ChangeQuota(Id, user, rate.Add(QuotaKey.ControllerMutationRate, isNew ? 1 : null), false), sender);
+        new SecurityCommands(leader).Change(new ChangeAccess(Id, [isNew ? GroupAcl : GroupAcl with { Principal = "User:a" }], []), sender);
+        new QuotaCommands(leader).Change(new ChangeQuota(Id, isNew ? QuotaEntity.Pair("a", "b") : user, rate, false), sender);
+        new QuotaCommands(leader).Change(new ChangeQuota(Id, user, rate.Add(QuotaKey.ControllerMutationRate, isNew ? 1 : null), false), sender);
         new TopicCommands(leader).Configure(new ConfigureTopic(Id, "t", [policy], IsWhole: false, ValidateOnly: false), sender);
         leader.Commit();
 

@@ -44,7 +44,7 @@ public sealed class WireNamesTests
     public void Serialized_properties_of_internal_types_have_explicit_names()
     {
         Type[] kinds = [typeof(IPeerMessage), typeof(IControllerCommand), typeof(IStored), typeof(CommandReceipt)];
-        var replies = ControllerSamples.All().OfType<CommandAnswered>().Select(sample => sample.Reply.GetType());
+        var replies = ControllerSamples.All().OfType<CommandResponded>().Select(sample => sample.Reply.GetType());
         var pending = new Stack<Type>(typeof(IStored).Assembly.GetTypes().Where(type => kinds.Any(type.IsAssignableTo)).Concat(replies));
         HashSet<Type> seen = [typeof(RaftEnvelope)];    // it has a binary format
         List<string> unnamed = [];

@@ -8,7 +8,7 @@ public static partial class CodeSizes
     public const int MemberLinesMax = 70;
 
     /// <summary>Partial types without a generated part. They hide their size across files.</summary>
-    public static IEnumerable<Finding> PartsByHand(SourceFile file) => file.IsGenerated || GeneratorMark().IsMatch(file.Code) ? []
+    public static IEnumerable<Finding> HandWrittenPartials(SourceFile file) => file.IsGenerated || GeneratorMark().IsMatch(file.Code) ? []
         : PartialType().Matches(file.Code).Select(type => new Finding(
             file.Path, file.LineAt(type.Index), $"`{type.Value}` without a generator: give the second concept a type of its own."));
 

@@ -18,7 +18,7 @@ public sealed class ConfigFilesTests
 
     /// <summary>The README starts one node, then three. The first of the three is the same node.</summary>
     [Fact]
-    public void The_first_of_three_nodes_goes_on_with_what_the_only_one_had()
+    public void First_of_three_nodes_keeps_the_data_of_the_single_node()
     {
         var (alone, first) = (Shipped("broker.hocon"), Shipped("config/three-nodes/node-1.hocon"));
 

@@ -17,7 +17,7 @@ public static class Layers
         "ActorBroker.Topics", "ActorBroker.Storage", "ActorBroker.Replication", "ActorBroker.Cluster",
         "ActorBroker.Partitions", "ActorBroker.Membership", "ActorBroker.Controller",
         "ActorBroker.Coordination", "ActorBroker.Groups", "ActorBroker.Transactions", "ActorBroker.Delays", "ActorBroker.Shares",
-        "ActorBroker.Restore", "ActorBroker.Sessions", "ActorBroker.Testing",
+        "ActorBroker.Restore", "ActorBroker.Sessions", "ActorBroker.Gateway", "ActorBroker.Testing",
     ];
 
     /// <summary>The folders of other projects. Files in a project's root are its entry point: they may use every folder, and every folder may use them.</summary>
@@ -41,6 +41,13 @@ public static class Layers
         ("ActorBroker.Kafka", @"Microsoft\.Extensions|System\.(IO|Net)", "the protocol is bytes and values: no I/O, no logging"),
         ("ActorBroker.Messages", @"Akka\.(?!Actor|Serialization|Configuration)\w", "messages know no actor but its reference, and how they are serialized"),
     ];
+
+    /// <summary>Public types keep the namespace under which they were released.</summary>
+    private static readonly Dictionary<string, string> ReleasedAs = new()
+    {
+        ["ActorBroker.Gateway"] = "ActorBroker.Sessions.Door",
+        ["ActorBroker.Security.Sasl"] = "ActorBroker.Security.Login",
+    };
 
     public static IEnumerable<Finding> Find(SourceFile file)
     {
@@ -79,7 +86,9 @@ public static class Layers
     private static Finding Wrong(SourceFile file, Match name, string reason) =>
         new(file.Path, file.LineAt(name.Index), $"`{name.Value}` points the wrong way: {reason}.");
 
+    private static bool IsPublic(SourceFile file) => Names(file, "(?m)^public ").Count > 0;
+
     private static IEnumerable<Finding> Misplaced(SourceFile file, string space) => Names(file, @"(?m)^namespace\s+([\w.]+)")
-        .Where(name => name.Groups[1].Value != space)
+        .Where(name => name.Groups[1].Value != space && !(ReleasedAs.GetValueOrDefault(space) == name.Groups[1].Value && IsPublic(file)))
         .Select(name => new Finding(file.Path, file.LineAt(name.Index), $"namespace {name.Groups[1].Value} in the folder of {space}: they have one name."));
 }

@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Conventions;
 public sealed class ListsTests
 {
     [Fact]
-    public void Each_setting_of_a_node_is_named_by_code()
+    public void Each_node_setting_is_used_in_code()
     {
         var sources = string.Concat(Repository.Sources.Where(file => file.IsIn("src/")).Select(file => file.Text));
         string[] names = [.. SettingsIn(NodeConfig.Defaults.GetValue("broker").GetObject())];
@@ -18,7 +18,7 @@ public sealed class ListsTests
     }
 
     [Fact]
-    public void Each_kind_of_event_can_be_asked_for_and_is_explained()
+    public void Each_event_kind_can_be_queried_and_is_documented()
     {
         var kinds = typeof(EventKinds).GetFields(BindingFlags.Public | BindingFlags.Static).Select(field => (string)field.GetValue(null)!);
         var page = Repository.Read("docs/event-history.md").Text;

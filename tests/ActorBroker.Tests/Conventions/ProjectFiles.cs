@@ -45,7 +45,7 @@ public static class ProjectFiles
         ["ActorBroker"] = ["Akka.Cluster", "Akka.Persistence", "Microsoft.IdentityModel.JsonWebTokens"],
     };
 
-    public static IEnumerable<Finding> WrongArrows(SourceFile project)
+    public static IEnumerable<Finding> ForbiddenReferences(SourceFile project)
     {
         var name = Path.GetFileNameWithoutExtension(project.Path);
         if (!MayReference.TryGetValue(name, out var allowed))

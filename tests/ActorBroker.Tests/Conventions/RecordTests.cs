@@ -7,7 +7,7 @@ public sealed class RecordTests
 {
     /// <summary>A property that returns a new record of the same type recurses forever, and the stack overflow kills the node.</summary>
     [Fact]
-    public void No_record_writes_itself()
+    public void No_record_has_a_recursive_ToString()
     {
         var records = new[] { typeof(BrokerNode), typeof(Raft.RaftCore), typeof(Log.PartitionLog), typeof(Kafka.ApiKey), typeof(Messages.NodeId) }
             .SelectMany(one => one.Assembly.GetTypes())

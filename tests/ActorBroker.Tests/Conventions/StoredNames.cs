@@ -7,12 +7,12 @@ public static class StoredNames
 {
     private static readonly (string Pattern, string[] Homes)[] Names =
     [
-        (@"""__(?!complete"")|(-dead-letters|\.replayed)""", ["src/Shared/OwnNames.cs", "src/ActorBroker/Topics/TopicNames.cs", "src/ActorBroker.Messages/CausalEvent.cs"]),
+        (@"""__(?!complete"")|(-dead-letters|\.replayed)""", ["src/Shared/InternalNames.cs", "src/ActorBroker/Topics/TopicNames.cs", "src/ActorBroker.Messages/CausalEvent.cs"]),
         (@"""(deliver-(at|after|cancel)|(retry|dead-letter)\.[a-z-]*)""|[""}]\.(retry|dead-letters)""", ["src/ActorBroker.Messages/Delivery/"]),
     ];
 
     /// <remarks>Samples are exempt: they show applications, which have only the literal names.</remarks>
-    public static IEnumerable<Finding> SpelledAgain(SourceFile file) =>
+    public static IEnumerable<Finding> Duplicates(SourceFile file) =>
         from name in Names
         where !file.IsIn("src/Samples/") && !name.Homes.Any(file.IsIn)
         from Match match in Regex.Matches(file.Text, name.Pattern)

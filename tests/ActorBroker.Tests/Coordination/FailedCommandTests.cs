@@ -16,7 +16,7 @@ public sealed class FailedCommandTests : SessionKit
     private static readonly string TooLong = new('z', 40_000);
 
     [Fact]
-    public void A_coordinator_of_transactions_goes_on_with_what_is_stored()
+    public void Transaction_coordinator_recovers_from_its_stored_state()
     {
         var log = Topic("__transaction_state");
         var node = Node();
@@ -38,7 +38,7 @@ public sealed class FailedCommandTests : SessionKit
     }
 
     [Fact]
-    public void A_coordinator_of_groups_goes_on_with_what_is_stored()
+    public void Group_coordinator_recovers_from_its_stored_state()
     {
         var log = Topic("__consumer_offsets");
         Topic("t");

@@ -118,11 +118,11 @@ public sealed class GroupReplayTests : SessionKit
     }
 
     [Fact]
-    public void A_groups_own_session_timeout_holds_at_the_next_coordinator_too()
+    public void Group_session_timeout_survives_a_coordinator_failover()
     {
         Image = Image with { GroupConfigs = Image.GroupConfigs.Add("g", new GroupConfigured("g", SessionTimeoutMs: 120_000)) };
         using var live = Load(new ModelLog());
-        live.Ask<ConsumerHeartbeatAnswered>(Heartbeat("m", 0));
+        live.Ask<ConsumerHeartbeatResponded>(Heartbeat("m", 0));
         using var next = Load(live.Log.Copy());
 
         Clock.Advance(TimeSpan.FromSeconds(119));
@@ -175,7 +175,7 @@ public sealed class GroupReplayTests : SessionKit
     }
 
     [Fact]
-    public void Offset_retention_has_begun_when_the_last_member_hears_that_it_left()
+    public void Offset_retention_starts_before_the_last_member_gets_its_leave_response()
     {
         using var live = Load(new ModelLog());
         live.Tell(new CommitOffsets(default, "g", -1, "", null, [(First, new(new Offset(1), LeaderEpoch.None, "", 0))]));
@@ -235,7 +235,7 @@ public sealed class GroupReplayTests : SessionKit
         var (member, instance) = ($"m{random.Next(2)}", random.Next(3) == 0 ? "static" : null);
         var joined = live.Received.OfType<JoinedGroup>().LastOrDefault(each => each.Error == GroupError.None)
             ?? JoinedGroup.Refused(default, GroupError.None, "");
-        var epoch = live.Received.OfType<ConsumerHeartbeatAnswered>().LastOrDefault(each => each.MemberId == member)?.Epoch ?? 0;
+        var epoch = live.Received.OfType<ConsumerHeartbeatResponded>().LastOrDefault(each => each.MemberId == member)?.Epoch ?? 0;
         return kind switch
         {
             0 or 1 => Commit(step, random.Next(3), random.Next(2)),

@@ -47,7 +47,7 @@ public sealed class TransactionReplayTests : SessionKit
     }
 
     [Fact]
-    public void After_any_history_the_live_state_equals_the_loaded_state_and_every_command_is_answered_once()
+    public void After_any_history_the_live_state_equals_the_loaded_state_and_every_command_gets_one_response()
     {
         for (var seed = 0; seed < 25; seed++)
         {
@@ -96,13 +96,13 @@ public sealed class TransactionReplayTests : SessionKit
     {
         var state = rig.Ask<TransactionDescribed>(Describe);
         var isEnding = state.Status is TransactionStatus.PrepareCommit or TransactionStatus.PrepareAbort;
-        return $"{state} {string.Join(',', state.Partitions)} {(isEnding ? rig.Received.OfType<TellPartitions>().Last().Number : -1)}";
+        return $"{state} {string.Join(',', state.Partitions)} {(isEnding ? rig.Received.OfType<WriteMarkers>().Last().Number : -1)}";
     }
 
     private static object Command(Random random, RequestId id, CoordinatorRig live)
     {
         var producer = live.Received.OfType<ProducerBegun>().LastOrDefault(each => each.Error == TransactionError.None);
-        var markers = live.Received.OfType<TellPartitions>().TakeLast(2).ToArray();
+        var markers = live.Received.OfType<WriteMarkers>().TakeLast(2).ToArray();
         return random.Next(8) switch
         {
             _ when producer is null => Init with { Id = id },
@@ -110,7 +110,7 @@ public sealed class TransactionReplayTests : SessionKit
             1 => Init with { Id = id, ProducerId = producer.ProducerId, ProducerEpoch = producer.ProducerEpoch },
             2 or 3 => new AddToTransaction(id, "id", producer.ProducerId, producer.ProducerEpoch, [new("t", random.Next(3))]),
             4 or 5 when markers.Length > 0 && markers[random.Next(markers.Length)] is var marker =>
-                new PartitionsTold("id", marker.Number, marker.Partitions),
+                new MarkersWritten("id", marker.Number, marker.Partitions),
             _ => new FinishTransaction(id, "id", producer.ProducerId, producer.ProducerEpoch, random.Next(2) == 0, random.Next(2) == 0),
         };
     }

@@ -19,29 +19,29 @@ public sealed class DelayAdmissionTests
     [Theory]
     [InlineData("billing.retry", ErrorCode.TopicAuthorizationFailed)]
     [InlineData("billing.", null)]
-    public void Who_hands_records_back_needs_the_right_to_write_their_dead_letters(string allowed, ErrorCode? error) =>
+    public void Retrying_records_requires_Write_on_the_dead_letter_topic(string allowed, ErrorCode? error) =>
         Assert.Equal(error, Split(Retrying, allowed: allowed)?.Error);
 
     [Theory]
     [InlineData(MetadataState.DeliverySince - 1, ErrorCode.InvalidRecord)]
     [InlineData(null, ErrorCode.NotEnoughReplicas)]
     [InlineData(MetadataState.DeliverySince, null)]
-    public void No_record_waits_before_all_nodes_would_release_it(int? version, ErrorCode? error) => Assert.Equal(error, Split(Defaults, version)?.Error);
+    public void Delays_are_rejected_until_all_nodes_support_them(int? version, ErrorCode? error) => Assert.Equal(error, Split(Defaults, version)?.Error);
 
     [Fact]
-    public void A_partner_that_is_compacted_is_none() => Assert.Contains("is compacted", Split(Retrying, partnerPolicy: "compact")?.Message, StringComparison.Ordinal);
+    public void Compacted_companion_topic_is_rejected() => Assert.Contains("is compacted", Split(Retrying, partnerPolicy: "compact")?.Message, StringComparison.Ordinal);
 
     [Fact]
-    public void A_small_batch_that_unpacks_to_very_much_is_refused() => Assert.Equal(ErrorCode.MessageTooLarge, Split(Defaults, valueBytes: 17 << 20)?.Error);
+    public void Decompression_bomb_is_rejected() => Assert.Equal(ErrorCode.MessageTooLarge, Split(Defaults, valueBytes: 17 << 20)?.Error);
 
     private static DelayRefusal? Split(TopicSettings topic, int? version = MetadataState.EventsVersion, string allowed = "billing.", string partnerPolicy = "delete", int valueBytes = 1)
     {
-        var book = new AccessBook([new(ResourceKind.Topic, allowed, IsPrefix: true, "User:alice", "*", AccessOperation.Write, true)]);
-        var rights = new ClientRights(new AccessSettings(true, []), () => book, "1.1.1.1") { User = "alice" };
+        var acls = new AccessBook([new(ResourceKind.Topic, allowed, IsPrefix: true, "User:alice", "*", AccessOperation.Write, true)]);
+        var permissions = new ClientPermissions(new AccessSettings(true, []), () => acls, "1.1.1.1") { User = "alice" };
         var writer = new BatchWriter { Codec = CompressionCodec.Zstd };
         writer.Add(1, NullableBytes.Null, new byte[valueBytes], [new("deliver-after", "1s"u8.ToArray())]);
         Assert.Equal(BatchError.None, BatchCheck.Check(writer.ToArray(), int.MaxValue, out var batch));
-        var admission = new DelayAdmission(new NodeId(1), new TwoNodes(version, partnerPolicy), Defaults, rights);
+        var admission = new DelayAdmission(new NodeId(1), new TwoNodes(version, partnerPolicy), Defaults, permissions);
 
         var refusal = admission.Split(new TopicPartition("billing.retry", 0), topic, batch, 1, int.MaxValue, out var split);
 

@@ -17,7 +17,7 @@ public sealed class DelayTests(DeliveryNode at)
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public async Task Records_come_in_the_order_of_their_times_as_they_were_sent_without_the_headers_that_delayed_them()
+    public async Task Records_are_delivered_unchanged_in_due_order_without_their_delay_headers()
     {
         await at.Client.CreateTopicAsync("times");
         var sentMs = at.NowMs;
@@ -38,7 +38,7 @@ public sealed class DelayTests(DeliveryNode at)
     [InlineData(CompressionCodec.None)]
     [InlineData(CompressionCodec.Gzip)]
     [InlineData(CompressionCodec.Zstd)]
-    public async Task The_others_of_a_batch_keep_their_place_and_a_batch_that_is_sent_again_is_written_once(CompressionCodec codec)
+    public async Task Undelayed_records_keep_their_order_and_a_retried_batch_is_written_once(CompressionCodec codec)
     {
         var topic = $"mixed-{codec}";
         await at.Client.CreateTopicAsync(topic);
@@ -48,8 +48,8 @@ public sealed class DelayTests(DeliveryNode at)
 
         foreach (var (batch, i) in batches.Concat(batches).Select((batch, i) => (batch, i % sent.Length)))
         {
-            var answer = await at.Client.ProduceBatchAsync(topic, 0, batch);
-            Assert.Equal((0, i != 2), (answer.ErrorCode, answer.BaseOffset == -1));
+            var response = await at.Client.ProduceBatchAsync(topic, 0, batch);
+            Assert.Equal((0, i != 2), (response.ErrorCode, response.BaseOffset == -1));
         }
 
         var gap = await at.Client.ProduceBatchAsync(topic, 0, at.Batch(new BatchWriter { ProducerId = 7, ProducerEpoch = 0, BaseSequence = 9 }, "never deliver-after=0"));
@@ -59,7 +59,7 @@ public sealed class DelayTests(DeliveryNode at)
     }
 
     [Fact]
-    public async Task A_header_is_found_wherever_unpacking_cuts_the_batch_and_what_only_looks_like_one_delays_nothing()
+    public async Task Delay_header_is_found_across_decompression_chunks_and_a_lookalike_is_ignored()
     {
         await at.Client.CreateTopicAsync("cut");
         Assert.Equal(0, await at.SendAsync("cut", "deliver-at deliver-to=me note=deliver-after"));
@@ -71,7 +71,7 @@ public sealed class DelayTests(DeliveryNode at)
     }
 
     [Fact]
-    public async Task A_topic_delays_all_its_records_and_a_header_only_makes_it_longer()
+    public async Task Topic_delay_applies_to_all_records_and_a_header_can_only_extend_it()
     {
         await at.Client.CreateTopicAsync("slow", 1, ("delivery.delay.ms", "5s"), ("message.timestamp.type", "LogAppendTime"));
         await at.SendAsync("slow", "last deliver-after=6s", "plain", "hasty deliver-after=0");
@@ -84,7 +84,7 @@ public sealed class DelayTests(DeliveryNode at)
     }
 
     [Fact]
-    public async Task A_cancellation_takes_the_earlier_records_of_its_key_and_no_others_and_all_is_counted()
+    public async Task Cancellation_removes_only_earlier_records_of_its_key_and_is_counted()
     {
         using var meter = new MeterReading(DeliveryNode.Id);
         await at.Client.CreateTopicAsync("timeouts");
@@ -99,7 +99,7 @@ public sealed class DelayTests(DeliveryNode at)
     }
 
     [Fact]
-    public async Task In_a_transaction_the_delay_counts_from_the_commit_and_what_is_aborted_neither_comes_nor_cancels()
+    public async Task Transactional_delay_starts_at_commit_and_aborted_records_neither_deliver_nor_cancel()
     {
         await at.Client.CreateTopicAsync("deals");
         await at.SendAsync("deals", "k:plain deliver-after=25s");
@@ -129,7 +129,7 @@ public sealed class DelayTests(DeliveryNode at)
     }
 
     [Fact]
-    public async Task Neither_retention_nor_a_deletion_takes_what_waits_and_both_go_on_when_it_is_released()
+    public async Task Pending_records_hold_back_retention_and_deletion_until_they_are_released()
     {
         await at.Client.CreateTopicAsync("short", 1, ("retention.ms", "60000"), ("segment.ms", "1000"));
         await at.SendAsync("short", "old");
@@ -152,7 +152,7 @@ public sealed class DelayTests(DeliveryNode at)
     }
 
     [Fact]
-    public async Task A_node_that_starts_releases_what_became_due_although_nobody_asks_the_partition()
+    public async Task Startup_releases_due_records_without_a_client_request()
     {
         using var meter = new MeterReading(DeliveryNode.Id);
         await at.Client.CreateTopicAsync("overnight");
@@ -167,13 +167,13 @@ public sealed class DelayTests(DeliveryNode at)
     }
 
     [Fact]
-    public async Task The_door_delays_as_the_port_does()
+    public async Task Gateway_delays_records_like_the_Kafka_listener()
     {
         await at.Client.CreateTopicAsync("door");
         var produce = new Produce("door", null, "later"u8.ToArray()) { Headers = [new DoorHeader("deliver-after", "1s"u8.ToArray())] };
-        var door = at.Node.System.ActorSelection(BrokerDoor.Path);
+        var gateway = at.Node.System.ActorSelection(BrokerDoor.Path);
 
-        Assert.Equal(-1, (await door.Ask<Produced>(produce, TimeSpan.FromSeconds(30))).Offset);
+        Assert.Equal(-1, (await gateway.Ask<Produced>(produce, TimeSpan.FromSeconds(30))).Offset);
         Assert.Empty(await at.TextsAsync("door"));
         at.Pass(Second);
         Assert.Equal(["later"], await at.TextsAsync("door"));
@@ -190,15 +190,15 @@ public sealed class DelayTests(DeliveryNode at)
     [InlineData("v deliver-at=2030-01-01T00:00:00", "a time with its zone")]
     [InlineData("v deliver-at=1798200000", "and not seconds")]
     [InlineData("v deliver-cancel", "and no key")]
-    public async Task A_delay_that_is_absurd_is_refused_with_its_batch_and_the_reason(string record, string reason)
+    public async Task Invalid_delay_rejects_its_batch_with_the_reason(string record, string reason)
     {
         var topic = $"absurd-{Convert.ToHexString(System.Text.Encoding.UTF8.GetBytes(record))}";
         await at.Client.CreateTopicAsync(topic);
 
-        var answer = await at.TrySendAsync(topic, "good", record);
+        var response = await at.TrySendAsync(topic, "good", record);
 
-        Assert.Equal((ErrorCode.InvalidRecord, 1), ((ErrorCode)answer.ErrorCode, Assert.Single(answer.RecordErrors).BatchIndex));
-        Assert.Contains(reason, answer.ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal((ErrorCode.InvalidRecord, 1), ((ErrorCode)response.ErrorCode, Assert.Single(response.RecordErrors).BatchIndex));
+        Assert.Contains(reason, response.ErrorMessage, StringComparison.Ordinal);
         Assert.Empty(await at.Node.ReadAsync(topic));
     }
 }

@@ -70,9 +70,9 @@ public sealed class DeliveryNode : IAsyncLifetime, IAsyncDisposable
     /// <returns>The offset in the answer.</returns>
     internal async Task<long> SendAsync(string topic, params string[] records)
     {
-        var answer = await TrySendAsync(topic, records);
-        Assert.Equal((ErrorCode.None, null), ((ErrorCode)answer.ErrorCode, answer.ErrorMessage));
-        return answer.BaseOffset;
+        var response = await TrySendAsync(topic, records);
+        Assert.Equal((ErrorCode.None, null), ((ErrorCode)response.ErrorCode, response.ErrorMessage));
+        return response.BaseOffset;
     }
 
     /// <summary>All readable records once everything due is released. A probe record that is due now marks the end.</summary>

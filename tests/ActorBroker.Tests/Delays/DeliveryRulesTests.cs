@@ -9,22 +9,22 @@ namespace ActorBroker.Tests.Delays;
 /// <summary>Due times of records appended while the leader's clock was an hour ahead.</summary>
 public sealed class DeliveryRulesTests
 {
-    private const long WishedMs = 1_900_000_000_000;
-    private const long AheadMs = WishedMs + 3_600_000;
+    private const long RequestedMs = 1_900_000_000_000;
+    private const long AheadMs = RequestedMs + 3_600_000;
 
-    private static readonly string Wished = WishedMs.ToString(CultureInfo.InvariantCulture);
+    private static readonly string Requested = RequestedMs.ToString(CultureInfo.InvariantCulture);
 
     [Fact]
-    public void A_time_holds_whatever_the_clock_said() => Assert.Equal(WishedMs, DueMs(DeliverySettings.Default, "deliver-at", Wished));
+    public void Absolute_due_time_ignores_the_leader_clock() => Assert.Equal(RequestedMs, DueMs(DeliverySettings.Default, "deliver-at", Requested));
 
     [Fact]
     public void A_dead_letter_is_due_at_once() => Assert.Equal(0, DueMs(DeliverySettings.Default with { Delays = "1s" }, "retry.attempt", "1"));
 
     [Fact]
-    public void A_delay_counts_from_that_clock()
+    public void Relative_delay_counts_from_the_leader_clock()
     {
         Assert.Equal(AheadMs, DueMs(DeliverySettings.Default, "deliver-after", "0"));
-        Assert.Equal(AheadMs + 5, DueMs(DeliverySettings.Default with { DelayMs = 5 }, "deliver-at", Wished));
+        Assert.Equal(AheadMs + 5, DueMs(DeliverySettings.Default with { DelayMs = 5 }, "deliver-at", Requested));
     }
 
     private static long DueMs(DeliverySettings settings, string header, string value)
@@ -34,7 +34,7 @@ public sealed class DeliveryRulesTests
         Assert.Equal(BatchError.None, BatchCheck.Check(writer.ToArray(), int.MaxValue, out var batch));
         using var records = new RecordReader(batch);
         Assert.True(records.MoveNext());
-        Assert.Null(new DeliveryRules("billing.retry", settings, AheadMs).Judge(records.Current, out var hold));
+        Assert.Null(new DeliveryRules("billing.retry", settings, AheadMs).Evaluate(records.Current, out var hold));
         return hold!.Value.DueMs(AheadMs);
     }
 }

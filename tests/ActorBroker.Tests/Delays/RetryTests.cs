@@ -13,7 +13,7 @@ public sealed class RetryTests(DeliveryNode at)
     private string Now => DateTimeOffset.FromUnixTimeMilliseconds(at.NowMs).ToString("O", CultureInfo.InvariantCulture);
 
     [Fact]
-    public async Task A_record_that_is_handed_back_as_it_came_waits_longer_each_time_and_ends_as_a_dead_letter()
+    public async Task Retried_record_backs_off_longer_each_time_and_ends_as_a_dead_letter()
     {
         await CreateAsync("billing", ("retry.delays", "1s,10s"), ("retry.attempts", "3"), ("retry.backoff", "3"));
         var record = "k:v trace=7 retry.origin=orders-3@17 retry.reason=declined retry.exception=boom";
@@ -37,7 +37,7 @@ public sealed class RetryTests(DeliveryNode at)
     }
 
     [Fact]
-    public async Task A_record_that_is_given_up_skips_its_attempts_and_cannot_be_handed_back_as_a_dead_letter()
+    public async Task Abandoned_record_skips_its_attempts_and_a_dead_letter_cannot_be_retried()
     {
         await CreateAsync("poison", ("retry.delays", "1h"));
         await at.SendAsync("poison.retry", "v retry.give-up");
@@ -51,7 +51,7 @@ public sealed class RetryTests(DeliveryNode at)
     }
 
     [Fact]
-    public async Task Without_its_partner_a_retry_topic_takes_nothing_and_a_topic_of_such_a_name_without_settings_is_as_any()
+    public async Task Retry_topic_needs_its_companion_and_the_name_alone_makes_no_retry_topic()
     {
         await CreateAsync("widow", ("retry.delays", "1s"));
         var compact = new IncrementalAlterConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "widow.dead-letters", Configs = [new() { Name = "cleanup.policy", Value = "compact" }] }] };
@@ -74,15 +74,15 @@ public sealed class RetryTests(DeliveryNode at)
     [InlineData("a.retry", "retry.delays=1s cleanup.policy=compact", "would vanish")]
     [InlineData("a", "delivery.delay.ms=8d", "above delivery.delay.max.ms")]
     [InlineData("a", "delivery.delay.max.ms=367d", "up to 366d")]
-    public async Task Settings_that_cannot_work_are_refused_with_the_reason(string topic, string settings, string reason)
+    public async Task Invalid_settings_are_rejected_with_the_reason(string topic, string settings, string reason)
     {
         var configs = settings.Split(' ').Select(each => each.Split('=')).Select(each => new CreateTopicsRequest.CreatableTopicConfig { Name = each[0], Value = each[1] });
         var request = new CreateTopicsRequest { TimeoutMs = 10_000, Topics = [new() { Name = topic, NumPartitions = 1, ReplicationFactor = 1, Configs = [.. configs] }] };
 
-        var answer = (await at.Client.AskAsync<CreateTopicsResponse>(request, 5)).Topics[0];
+        var response = (await at.Client.AskAsync<CreateTopicsResponse>(request, 5)).Topics[0];
 
-        Assert.Equal(ErrorCode.InvalidConfig, (ErrorCode)answer.ErrorCode);
-        Assert.Contains(reason, answer.ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.InvalidConfig, (ErrorCode)response.ErrorCode);
+        Assert.Contains(reason, response.ErrorMessage, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -97,8 +97,8 @@ public sealed class RetryTests(DeliveryNode at)
 
     private async Task RefusedAsync(string topic, string record, string reason)
     {
-        var answer = await at.TrySendAsync(topic, record);
-        Assert.Equal(ErrorCode.InvalidRecord, (ErrorCode)answer.ErrorCode);
-        Assert.Contains(reason, answer.ErrorMessage, StringComparison.Ordinal);
+        var response = await at.TrySendAsync(topic, record);
+        Assert.Equal(ErrorCode.InvalidRecord, (ErrorCode)response.ErrorCode);
+        Assert.Contains(reason, response.ErrorMessage, StringComparison.Ordinal);
     }
 }

@@ -85,8 +85,8 @@ public sealed class GroupConfigTests(GroupProtocolTests.SharedNode shared) : ICl
     private async Task<List<(string? Value, int Source)>> DescribeAsync(string group)
     {
         var request = new DescribeConfigsRequest { Resources = [new() { ResourceType = Group, ResourceName = group }] };
-        var answer = await shared.Client.AskAsync<DescribeConfigsResponse>(request, 4);
-        return answer.Results[0].Configs.FindAll(config => config.Name is Session or Interval)
+        var response = await shared.Client.AskAsync<DescribeConfigsResponse>(request, 4);
+        return response.Results[0].Configs.FindAll(config => config.Name is Session or Interval)
             .ConvertAll(config => (config.Value, (int)config.ConfigSource));
     }
 }

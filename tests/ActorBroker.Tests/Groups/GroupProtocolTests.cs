@@ -84,8 +84,8 @@ public sealed class GroupProtocolTests(GroupProtocolTests.SharedNode shared) : I
     public async Task OffsetDelete_reports_an_unknown_partition()
     {
         await Client.AskAsync<OffsetCommitResponse>(GroupRequests.Commit("typo", "t", (0, 1)), 8);
-        var answer = await DeleteOffsetAsync("typo", "missing");
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, (ErrorCode)answer.Topics[0].Partitions[0].ErrorCode);
+        var response = await DeleteOffsetAsync("typo", "missing");
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, (ErrorCode)response.Topics[0].Partitions[0].ErrorCode);
     }
 
     [Fact]
@@ -114,7 +114,7 @@ public sealed class GroupProtocolTests(GroupProtocolTests.SharedNode shared) : I
     }
 
     [Fact]
-    public async Task ConsumerGroupDescribe_tells_which_members_are_upgraded()
+    public async Task ConsumerGroupDescribe_shows_which_members_are_upgraded()
     {
         await HeartbeatAsync(Join("mixed"));
         var classic = new JoinGroupRequest
@@ -126,8 +126,8 @@ public sealed class GroupProtocolTests(GroupProtocolTests.SharedNode shared) : I
         };
         await Client.AskAsync<JoinGroupResponse>(classic, 3);
 
-        var answer = await Client.AskAsync<ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = ["mixed"] }, 1);
-        Assert.Equal([1, 0], answer.Groups[0].Members.Select(member => (int)member.MemberType));
+        var response = await Client.AskAsync<ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest { GroupIds = ["mixed"] }, 1);
+        Assert.Equal([1, 0], response.Groups[0].Members.Select(member => (int)member.MemberType));
     }
 
     [Fact]

@@ -13,7 +13,7 @@ public sealed class GroupRecordsTests
     private readonly GroupTable _table = new(GroupDriver.Settings);
 
     [Fact]
-    public void A_position_is_read_as_it_was_committed()
+    public void Committed_offset_round_trips()
     {
         var offset = new CommittedOffset(new Offset(42), new LeaderEpoch(3), "note", CommittedAt: 1000, ExpiresAt: 2000, Guid.NewGuid());
         Assert.True(GroupRecords.Apply(_table, GroupRecords.OffsetKey("g", Partition), GroupRecords.OffsetValue(offset)));
@@ -34,7 +34,7 @@ public sealed class GroupRecordsTests
     [InlineData(1, -1, 2000)]
     [InlineData(2, -1, -1)]
     [InlineData(3, 3, -1)]
-    public void A_position_of_an_older_format_has_no_topics_id(short version, int epoch, long expiresAt)
+    public void Offset_in_an_older_format_has_no_topic_id(short version, int epoch, long expiresAt)
     {
         using var writer = new WireWriter();
         writer.WriteInt16(version);
@@ -44,7 +44,7 @@ public sealed class GroupRecordsTests
     }
 
     [Fact]
-    public void When_a_group_became_empty_outlives_its_coordinators()
+    public void Time_at_which_a_group_became_empty_survives_a_failover()
     {
         _table.Group("g").Restore(3, "consumer", null, null, [], emptySince: 1000);
         var again = new GroupTable(GroupDriver.Settings);

@@ -13,7 +13,7 @@ public sealed class GroupStaticMemberTests
     public void A_static_member_that_comes_back_keeps_its_assignment_without_a_rebalance()
     {
         var member = Stable();
-        var back = Back(_group.Join(instance: "i", mustKnowId: true));
+        var back = Rejoined(_group.Join(instance: "i", mustKnowId: true));
 
         Assert.Equal((GroupError.None, member.Generation), (back.Error, back.Generation));
         Assert.NotEqual(member.MemberId, back.MemberId);
@@ -23,7 +23,7 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void It_hears_its_new_id_only_when_that_is_stored()
+    public void New_member_id_is_returned_only_after_it_is_stored()
     {
         Stable();
         var first = _group.Join(instance: "i");
@@ -32,11 +32,11 @@ public sealed class GroupStaticMemberTests
         _group.Stored(isStored: false);
         Assert.Equal(GroupError.CoordinatorNotAvailable, _group.Joined(first).Error);
 
-        Assert.Equal(GroupError.None, Back(_group.Join(instance: "i")).Error);
+        Assert.Equal(GroupError.None, Rejoined(_group.Join(instance: "i")).Error);
     }
 
     [Fact]
-    public void One_that_comes_back_while_its_last_return_is_being_stored_is_stored_again()
+    public void Rejoin_during_the_write_of_the_previous_rejoin_is_stored_again()
     {
         Stable();
         var first = _group.Join(instance: "i");
@@ -51,7 +51,7 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void One_that_comes_back_when_another_joins_hears_of_the_new_generation()
+    public void Rejoin_while_another_member_joins_gets_the_new_generation()
     {
         var member = Stable();
         var back = _group.Join(instance: "i");
@@ -62,10 +62,10 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void A_leader_that_comes_back_leads_on_and_leaves_the_assignment_as_it_is()
+    public void Returning_leader_stays_leader_and_keeps_the_assignment()
     {
         var member = Stable();
-        var back = Back(_group.Join(instance: "i", canSkip: true));
+        var back = Rejoined(_group.Join(instance: "i", canSkip: true));
 
         Assert.Equal((back.MemberId, true), (back.LeaderId, back.SkipAssignment));
         Assert.Equal((back.MemberId, "i"), (Assert.Single(back.Members).MemberId, back.Members[0].InstanceId));
@@ -77,10 +77,10 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void A_leader_that_cannot_skip_the_assignment_takes_another_for_the_leader_and_may_still_ask_for_a_rebalance()
+    public void Leader_that_cannot_skip_assignment_is_shown_another_leader_and_can_still_trigger_a_rebalance()
     {
         var member = Stable();
-        var back = Back(_group.Join(instance: "i"));
+        var back = Rejoined(_group.Join(instance: "i"));
 
         Assert.Equal((member.MemberId, false), (back.LeaderId, back.SkipAssignment));
         Assert.Empty(back.Members);
@@ -88,7 +88,7 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void A_follower_that_comes_back_hears_who_leads()
+    public void Returning_follower_learns_the_leader()
     {
         var leader = _group.Stable()[0];
         var call = _group.Join(instance: "i", canSkip: true);
@@ -97,13 +97,13 @@ public sealed class GroupStaticMemberTests
         _group.Sync(leader.MemberId, leader.Generation + 1);
         _group.Stored();
 
-        var back = Back(_group.Join(instance: "i", canSkip: true));
+        var back = Rejoined(_group.Join(instance: "i", canSkip: true));
         Assert.Equal((leader.MemberId, false), (back.LeaderId, back.SkipAssignment));
         Assert.Empty(back.Members);
     }
 
     [Fact]
-    public void The_one_that_was_replaced_is_fenced()
+    public void Replaced_member_is_fenced()
     {
         var old = Stable();
         _group.Join(instance: "i");
@@ -116,7 +116,7 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void One_that_names_itself_by_an_instance_that_the_group_does_not_have_is_unknown()
+    public void Unknown_instance_id_is_an_unknown_member()
     {
         var member = Stable();
 
@@ -129,7 +129,7 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void One_that_waits_in_a_rebalance_is_told_that_it_was_replaced()
+    public void Member_waiting_in_a_rebalance_is_fenced_when_replaced()
     {
         var other = _group.Stable()[0];
         var waiting = _group.Join(instance: "i");
@@ -141,7 +141,7 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void One_that_comes_back_with_other_protocols_makes_a_rebalance()
+    public void Rejoin_with_other_protocols_triggers_a_rebalance()
     {
         var old = Stable();
         var back = _group.Joined(_group.Join(instance: "i", metadata: "changed"));
@@ -150,17 +150,17 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void What_a_consumer_had_before_it_ended_is_no_reason_for_a_rebalance_and_another_topic_is()
+    public void Changed_topics_trigger_a_rebalance_and_previously_owned_partitions_do_not()
     {
         var member = Stable(_group.Join(Subscription(generation: 7, "orders", "payments"), instance: "i"));
-        var back = Back(_group.Join(Subscription(generation: -1, "payments", "orders"), instance: "i"));
+        var back = Rejoined(_group.Join(Subscription(generation: -1, "payments", "orders"), instance: "i"));
         Assert.Equal(member.Generation, back.Generation);
 
         Assert.Equal(member.Generation + 1, _group.Joined(_group.Join(Subscription(generation: -1, "orders"), instance: "i")).Generation);
     }
 
     [Fact]
-    public void It_leaves_by_its_instance_id_alone()
+    public void Static_member_leaves_by_instance_id_alone()
     {
         Stable();
         Assert.Equal(GroupError.UnknownMember, _group.Leave("", "other"));
@@ -169,7 +169,7 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void One_that_misses_a_rebalance_stays_and_the_leader_assigns_for_it()
+    public void Static_member_that_misses_a_rebalance_stays_and_gets_an_assignment()
     {
         var away = Stable(_group.Join(instance: "i", sessionSeconds: 600));
         var other = _group.Join(sessionSeconds: 600);
@@ -190,7 +190,7 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void One_that_misses_a_rebalance_leaves_when_its_session_ends()
+    public void Static_member_that_misses_a_rebalance_is_removed_when_its_session_expires()
     {
         Stable(_group.Join(instance: "i", sessionSeconds: 100));
         var leader = _group.Join(sessionSeconds: 600);
@@ -204,7 +204,7 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void While_all_are_away_a_rebalance_waits_for_one_to_come_back_or_for_the_end_of_their_sessions()
+    public void Rebalance_without_live_members_waits_for_a_rejoin_or_session_expiry()
     {
         var member = Stable(_group.Join(instance: "i", sessionSeconds: 600));
         var other = _group.Join();
@@ -229,7 +229,7 @@ public sealed class GroupStaticMemberTests
     }
 
     [Fact]
-    public void A_member_put_back_after_a_restart_goes_on_where_it_was()
+    public void Member_restored_after_a_restart_resumes()
     {
         var join = new JoinGroup(default, "g", "m1", "i", "client", "/host", "consumer", [new GroupProtocol("range", [])], TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(60), true);
         _group.Group.Restore(5, "consumer", "range", "m1", [(join, [4])]);
@@ -261,7 +261,7 @@ public sealed class GroupStaticMemberTests
     }
 
     /// <summary>The join response of a returning member, once its return is stored.</summary>
-    private JoinedGroup Back(long join)
+    private JoinedGroup Rejoined(long join)
     {
         _group.Stored();
         return _group.Joined(join);

@@ -18,7 +18,7 @@ public sealed class GroupTableTests
     private readonly GroupTable _store = new(GroupDriver.Settings with { OffsetsRetention = TimeSpan.FromDays(100) });
 
     [Fact]
-    public void Positions_of_a_group_that_never_had_members_expire_by_their_commit_and_the_group_with_its_last_one()
+    public void Offsets_of_a_memberless_group_expire_by_commit_time_and_the_group_with_the_last_one()
     {
         Set("half", 0, committedAt: 10);
         Set("half", 1, committedAt: 90);
@@ -39,7 +39,7 @@ public sealed class GroupTableTests
     }
 
     [Fact]
-    public void Positions_of_a_group_expire_by_when_its_last_member_left()
+    public void Offsets_expire_from_when_the_last_member_left()
     {
         Restore("left", emptySince: 50);
         Set("left", 0, committedAt: 10);
@@ -51,7 +51,7 @@ public sealed class GroupTableTests
     }
 
     [Fact]
-    public void Positions_that_a_living_consumer_does_not_read_any_more_expire_by_their_commit()
+    public void Offsets_of_unsubscribed_topics_expire_by_commit_time()
     {
         Restore("living", emptySince: null, Member(GroupStaticMemberTests.Subscription(1, Read.Name)));
         Set("living", 0, committedAt: 0);
@@ -61,7 +61,7 @@ public sealed class GroupTableTests
     }
 
     [Fact]
-    public void Nothing_expires_while_it_is_not_known_what_members_read()
+    public void Nothing_expires_while_subscriptions_are_unknown()
     {
         Restore("connect", emptySince: null, Member([1, 2, 3]));
         Set("connect", 0, committedAt: 0, Unread);
@@ -69,7 +69,7 @@ public sealed class GroupTableTests
     }
 
     [Fact]
-    public void A_position_expires_when_its_client_said()
+    public void Offset_expires_at_the_time_that_its_client_set()
     {
         Set("short", 0, committedAt: 10, expiresAt: 12);
         Set("long", 0, committedAt: 10, expiresAt: 500);
@@ -78,7 +78,7 @@ public sealed class GroupTableTests
     }
 
     [Fact]
-    public void Positions_in_a_topic_that_is_gone_expire_at_once()
+    public void Offsets_of_a_deleted_topic_expire_immediately()
     {
         Set("g", 0, committedAt: 10, Topic("gone"));
         Set("g", 1, committedAt: 10, Topic(Read.Name));
@@ -87,12 +87,12 @@ public sealed class GroupTableTests
     }
 
     [Fact]
-    public void Positions_without_a_topics_id_get_that_of_the_topic_that_is_there()
+    public void Offsets_without_a_topic_id_get_the_id_of_the_current_topic()
     {
         Set("g", 0, committedAt: 10, Read with { Id = Guid.Empty });
         Set("g", 0, committedAt: 10, Topic("gone") with { Id = Guid.Empty });
-        Assert.True(_store.Adopt(Image));
-        Assert.False(_store.Adopt(Image));
+        Assert.True(_store.BackfillTopicIds(Image));
+        Assert.False(_store.BackfillTopicIds(Image));
         Assert.Equal(Read.Id, _store.OffsetsOf("g")[new TopicPartition(Read.Name, 0)].TopicId);
         Assert.Equal([("g", 1, false)], Expired(day: 10));
     }
@@ -110,14 +110,14 @@ public sealed class GroupTableTests
     }
 
     [Fact]
-    public void A_group_without_members_and_positions_expires()
+    public void Group_without_members_and_offsets_expires()
     {
         _store.Group("never committed");
         Assert.Equal([("never committed", 0, true)], Expired(day: 50));
     }
 
     [Fact]
-    public void A_group_with_one_on_its_way_keeps_all()
+    public void Group_with_a_pending_member_keeps_everything()
     {
         _store.Group("coming").Join(Member([]) with { MemberId = "", MustKnowMemberId = true }, ActorRefs.Nobody, 0);
         Set("coming", 0, committedAt: 10);
@@ -125,7 +125,7 @@ public sealed class GroupTableTests
     }
 
     [Fact]
-    public void Positions_of_a_group_of_the_new_protocol_expire_by_the_same_rules()
+    public void Offsets_of_a_new_protocol_group_expire_by_the_same_rules()
     {
         var group = _store.Consumers.Group("next");
         group.Restore(topics: [new TopicShape(Read.Name, Read.Id, 1)]);

@@ -7,7 +7,7 @@ public sealed class GroupTests
     private readonly GroupDriver _group = new();
 
     [Fact]
-    public void A_single_member_joins_syncs_beats_and_leaves()
+    public void Single_member_joins_syncs_heartbeats_and_leaves()
     {
         var joined = _group.Joined(_group.Join(metadata: "mine"));
         Assert.Equal((GroupError.None, 1, "range"), (joined.Error, joined.Generation, joined.ProtocolName));
@@ -30,7 +30,7 @@ public sealed class GroupTests
     }
 
     [Fact]
-    public void A_new_member_that_must_know_its_id_gets_one_first()
+    public void New_member_gets_its_id_first_when_one_is_required()
     {
         var refused = _group.Joined(_group.Join(mustKnowId: true));
         Assert.Equal(GroupError.MemberIdRequired, refused.Error);
@@ -77,14 +77,14 @@ public sealed class GroupTests
     }
 
     [Fact]
-    public void A_sync_of_a_stable_group_is_answered_at_once()
+    public void Sync_of_a_stable_group_returns_immediately()
     {
         var member = _group.Stable(2)[1];
         Assert.Equal([2], _group.Synced(_group.Sync(member)).Assignment);
     }
 
     [Fact]
-    public void An_unknown_member_is_told_so_everywhere()
+    public void Unknown_member_gets_an_error_from_every_request()
     {
         var generation = _group.Stable()[0].Generation;
         Assert.Equal(GroupError.UnknownMember, _group.Joined(_group.Join("ghost")).Error);
@@ -108,7 +108,7 @@ public sealed class GroupTests
     }
 
     [Fact]
-    public void A_member_with_nothing_in_common_is_refused_and_the_group_stays_as_it_is()
+    public void Member_without_a_common_protocol_is_rejected_and_the_group_is_unchanged()
     {
         _group.Stable();
         Assert.Equal(GroupError.InconsistentProtocol, _group.Joined(_group.Join(protocols: "sticky")).Error);
@@ -125,7 +125,7 @@ public sealed class GroupTests
     }
 
     [Fact]
-    public void The_protocol_is_one_that_all_know()
+    public void Selected_protocol_is_supported_by_all_members()
     {
         var first = _group.Joined(_group.Join(protocols: ["new", "old"]));
         Assert.Equal("new", first.ProtocolName);
@@ -150,7 +150,7 @@ public sealed class GroupTests
     }
 
     [Fact]
-    public void Ids_given_out_count_towards_a_full_group()
+    public void Pending_member_ids_count_towards_the_group_size_limit()
     {
         var calls = Enumerable.Range(0, 4).Select(_ => _group.Join(mustKnowId: true)).ToArray();
         Assert.All(calls[..3], call => Assert.Equal(GroupError.MemberIdRequired, _group.Joined(call).Error));

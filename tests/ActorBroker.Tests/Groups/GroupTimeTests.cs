@@ -7,7 +7,7 @@ public sealed class GroupTimeTests
     private readonly GroupDriver _group = new();
 
     [Fact]
-    public void A_member_that_falls_silent_leaves_and_the_others_rebalance()
+    public void Member_without_heartbeats_is_removed_and_the_others_rebalance()
     {
         var members = _group.Stable(2);
         _group.Pass(9);
@@ -31,7 +31,7 @@ public sealed class GroupTimeTests
     }
 
     [Fact]
-    public void A_rebalance_goes_on_without_members_that_do_not_come()
+    public void Rebalance_completes_without_members_that_do_not_rejoin()
     {
         var first = _group.Joined(_group.Join(sessionSeconds: 600, rebalanceSeconds: 60));
         _group.Sync(first, (first.MemberId, 1));
@@ -102,7 +102,7 @@ public sealed class GroupTimeTests
     }
 
     [Fact]
-    public void An_id_given_out_whose_member_never_comes_holds_nobody_up()
+    public void Unused_pending_member_id_does_not_block_a_rebalance()
     {
         var first = _group.Stable()[0];
         _group.Join(mustKnowId: true);
@@ -149,7 +149,7 @@ public sealed class GroupTimeTests
     }
 
     [Fact]
-    public void An_assignment_that_cannot_be_stored_is_not_given_out()
+    public void Assignment_that_cannot_be_stored_is_not_distributed()
     {
         var member = _group.Joined(_group.Join());
         var sync = _group.Sync(member, (member.MemberId, 1));
@@ -164,7 +164,7 @@ public sealed class GroupTimeTests
     }
 
     [Fact]
-    public void Commits_are_taken_from_members_and_while_the_group_is_empty_from_anyone()
+    public void Commits_are_accepted_from_members_and_from_any_client_while_the_group_is_empty()
     {
         Assert.Equal(GroupError.None, _group.Commit("", -1));
         var member = _group.Joined(_group.Join());

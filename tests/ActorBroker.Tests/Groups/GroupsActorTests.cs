@@ -44,7 +44,7 @@ public sealed class GroupsActorTests : SessionKit
     }
 
     [Fact]
-    public void A_group_is_coordinated_by_whom_this_nodes_replica_follows_when_the_metadata_is_late()
+    public void Coordinator_is_the_leader_of_the_local_replica_when_metadata_lags()
     {
         Image = Image with { Nodes = Cluster(new NodeImage(new NodeId(1), "localhost", 9092, null), new NodeImage(new NodeId(2), "localhost", 9093, null)) };
         Topic(Offsets);
@@ -58,7 +58,7 @@ public sealed class GroupsActorTests : SessionKit
     }
 
     [Fact]
-    public void The_first_question_makes_the_topic_and_all_who_ask_meanwhile_wait()
+    public void First_request_creates_the_offsets_topic_and_concurrent_requests_wait()
     {
         var groups = Groups();
         groups.Tell(new PrepareCoordinator(new RequestId(1, 0), "a"), Client);
@@ -77,13 +77,13 @@ public sealed class GroupsActorTests : SessionKit
     }
 
     [Fact]
-    public void A_command_is_refused_where_the_partition_is_not_led_or_fenced()
+    public void Command_is_rejected_if_the_partition_is_not_led_here_or_has_failed()
     {
         var groups = Groups();
         groups.Tell(new DescribeGroup(new RequestId(1, 0), "g"), Client);
         Client.ExpectMsg(new GroupRefused(new RequestId(1, 0), GroupError.CoordinatorNotAvailable));
         Topic(Offsets);
-        Fence(Offsets);
+        FailPartition(Offsets);
         groups.Tell(new DescribeGroup(new RequestId(2, 0), "g"), Client);
         Client.ExpectMsg(new GroupRefused(new RequestId(2, 0), GroupError.NotCoordinator));
         Unroute(Offsets);
@@ -124,7 +124,7 @@ public sealed class GroupsActorTests : SessionKit
     }
 
     [Fact]
-    public void Who_waits_at_a_coordinator_whose_partition_goes_is_told_so()
+    public void Pending_requests_fail_when_the_coordinator_loses_its_partition()
     {
         var log = Topic(Offsets);
         Topic("t");
@@ -144,7 +144,7 @@ public sealed class GroupsActorTests : SessionKit
     }
 
     [Fact]
-    public void What_a_coordinator_has_not_looked_at_while_it_reads_is_refused_when_it_goes()
+    public void Requests_stashed_during_loading_fail_when_the_coordinator_stops()
     {
         var log = Topic(Offsets);
         var groups = Groups();
@@ -154,13 +154,13 @@ public sealed class GroupsActorTests : SessionKit
         Unroute(Offsets);
         Clock.Advance(TimeSpan.FromMilliseconds(300));
 
-        var answers = Client.ReceiveN(2).ToArray();    // from two actors, in either order
-        Assert.Contains(new GroupRefused(new RequestId(1, 0), GroupError.NotCoordinator), answers);
-        Assert.Empty(Assert.Single(answers.OfType<GroupsListed>()).Groups);
+        var responses = Client.ReceiveN(2).ToArray();    // from two actors, in either order
+        Assert.Contains(new GroupRefused(new RequestId(1, 0), GroupError.NotCoordinator), responses);
+        Assert.Empty(Assert.Single(responses.OfType<GroupsListed>()).Groups);
     }
 
     [Fact]
-    public void Another_actor_of_the_partition_gets_another_coordinator_that_reads_it()
+    public void New_partition_actor_gets_a_new_coordinator_that_loads_it()
     {
         var log = Topic(Offsets);
         var groups = Groups();
@@ -215,7 +215,7 @@ public sealed class GroupsActorTests : SessionKit
     }
 
     [Fact]
-    public void Members_are_timed_by_a_clock_that_only_goes_forward()
+    public void Member_timeouts_use_a_monotonic_clock()
     {
         var log = Topic(Offsets);
         var groups = Groups(initialDelay: TimeSpan.Zero);
@@ -229,7 +229,7 @@ public sealed class GroupsActorTests : SessionKit
     }
 
     [Fact]
-    public void When_the_last_member_left_is_stored()
+    public void Time_at_which_the_last_member_left_is_stored()
     {
         var log = Topic(Offsets);
         var groups = Groups(initialDelay: TimeSpan.Zero);
@@ -244,7 +244,7 @@ public sealed class GroupsActorTests : SessionKit
     }
 
     [Fact]
-    public void Members_have_a_full_session_when_their_group_has_been_read_however_long_that_took()
+    public void Members_get_a_full_session_after_loading_however_long_it_took()
     {
         var log = Topic(Offsets);
         var groups = Groups();
@@ -263,7 +263,7 @@ public sealed class GroupsActorTests : SessionKit
     }
 
     [Fact]
-    public void Positions_stored_without_a_topics_id_are_stored_again_with_it()
+    public void Offsets_stored_without_a_topic_id_are_rewritten_with_it()
     {
         var log = Topic(Offsets);
         Topic("t");
@@ -282,7 +282,7 @@ public sealed class GroupsActorTests : SessionKit
     }
 
     [Fact]
-    public void Positions_in_a_topic_that_was_made_again_while_another_node_coordinated_are_not_told_and_deleted()
+    public void Offsets_of_a_topic_recreated_under_another_coordinator_are_hidden_and_deleted()
     {
         var log = Topic(Offsets);
         Topic("t");

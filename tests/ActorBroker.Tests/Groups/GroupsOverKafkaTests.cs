@@ -17,16 +17,16 @@ public sealed class GroupsOverKafkaTests
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
 
-        var answer = await client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g", CoordinatorKeys = ["g", "h"] }, version);
+        var response = await client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g", CoordinatorKeys = ["g", "h"] }, version);
 
         if (version < 4)
         {
-            Assert.Equal((0, node.NodeId, node.KafkaPort), (answer.ErrorCode, answer.NodeId, answer.Port));
+            Assert.Equal((0, node.NodeId, node.KafkaPort), (response.ErrorCode, response.NodeId, response.Port));
             return;
         }
 
-        Assert.Equal(["g", "h"], answer.Coordinators.Select(coordinator => coordinator.Key));
-        Assert.All(answer.Coordinators, coordinator => Assert.Equal((0, node.KafkaPort), (coordinator.ErrorCode, coordinator.Port)));
+        Assert.Equal(["g", "h"], response.Coordinators.Select(coordinator => coordinator.Key));
+        Assert.All(response.Coordinators, coordinator => Assert.Equal((0, node.KafkaPort), (coordinator.ErrorCode, coordinator.Port)));
     }
 
     [Theory]
@@ -35,7 +35,7 @@ public sealed class GroupsOverKafkaTests
     [InlineData(5, 3, 3, 3)]
     [InlineData(7, 4, 5, 4)]
     [InlineData(9, 4, 5, 5)]
-    public async Task A_member_joins_syncs_beats_and_leaves_in_every_version(short join, short heartbeat, short sync, short leave)
+    public async Task Member_joins_syncs_heartbeats_and_leaves_in_every_version(short join, short heartbeat, short sync, short leave)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -65,7 +65,7 @@ public sealed class GroupsOverKafkaTests
     [InlineData(7, 7)]
     [InlineData(8, 8)]
     [InlineData(9, 9)]
-    public async Task Positions_are_kept_in_every_version(short commit, short fetch)
+    public async Task Offsets_are_committed_and_fetched_in_every_version(short commit, short fetch)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -84,7 +84,7 @@ public sealed class GroupsOverKafkaTests
     }
 
     [Fact]
-    public async Task Positions_go_by_topic_ids_from_version_10_on()
+    public async Task Offsets_use_topic_ids_from_version_10()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -113,7 +113,7 @@ public sealed class GroupsOverKafkaTests
     }
 
     [Fact]
-    public async Task Positions_of_many_groups_are_told_at_once()
+    public async Task Offsets_of_several_groups_are_fetched_in_one_request()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -122,7 +122,7 @@ public sealed class GroupsOverKafkaTests
         await client.AskAsync<OffsetCommitResponse>(GroupRequests.Commit("g1", "t", (0, 1)), 8);
         await client.AskAsync<OffsetCommitResponse>(GroupRequests.Commit("g2", "t", (0, 2)), 8);
 
-        var answer = await client.AskAsync<OffsetFetchResponse>(
+        var response = await client.AskAsync<OffsetFetchResponse>(
             new OffsetFetchRequest
             {
                 Groups =
@@ -134,10 +134,10 @@ public sealed class GroupsOverKafkaTests
             },
             8);
 
-        Assert.Equal(["g2", "none", "g1"], answer.Groups.Select(group => group.GroupId));
-        Assert.Equal(2, answer.Groups[0].Topics[0].Partitions[0].CommittedOffset);
-        Assert.Empty(answer.Groups[1].Topics);
-        Assert.Equal(1, answer.Groups[2].Topics[0].Partitions[0].CommittedOffset);
+        Assert.Equal(["g2", "none", "g1"], response.Groups.Select(group => group.GroupId));
+        Assert.Equal(2, response.Groups[0].Topics[0].Partitions[0].CommittedOffset);
+        Assert.Empty(response.Groups[1].Topics);
+        Assert.Equal(1, response.Groups[2].Topics[0].Partitions[0].CommittedOffset);
     }
 
     [Fact]
@@ -187,7 +187,7 @@ public sealed class GroupsOverKafkaTests
     }
 
     [Fact]
-    public async Task Single_positions_are_deleted_when_nobody_is_in_the_group()
+    public async Task Single_offsets_are_deleted_from_an_empty_group()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -205,7 +205,7 @@ public sealed class GroupsOverKafkaTests
     }
 
     [Fact]
-    public async Task Positions_in_topics_that_a_living_group_does_not_read_are_deleted()
+    public async Task Offsets_of_topics_that_an_active_group_does_not_subscribe_to_are_deleted()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -260,7 +260,7 @@ public sealed class GroupsOverKafkaTests
     }
 
     [Fact]
-    public async Task Positions_and_members_are_there_after_a_restart()
+    public async Task Offsets_and_members_survive_a_restart()
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { DataFolder = folder.Path };
@@ -289,7 +289,7 @@ public sealed class GroupsOverKafkaTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_topic_that_is_made_again_is_read_from_its_beginning(bool isCoordinatorAway)
+    public async Task Recreated_topic_is_consumed_from_its_beginning(bool isCoordinatorAway)
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { DataFolder = folder.Path };
@@ -329,7 +329,7 @@ public sealed class GroupsOverKafkaTests
     }
 
     [Fact]
-    public async Task A_static_leader_that_comes_back_is_told_to_lead_on_without_assigning()
+    public async Task Returning_static_leader_is_instructed_to_skip_assignment()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -360,7 +360,7 @@ public sealed class GroupsOverKafkaTests
     }
 
     [Fact]
-    public async Task Offsets_that_nobody_reads_are_gone_after_the_next_look_at_them()
+    public async Task Unused_offsets_are_removed_by_the_next_expiry_check()
     {
         await using var node = await BrokerNode.StartAsync(
             new BrokerNodeOptions { Set = ["broker.groups.offsets-retention=1s", "broker.groups.offsets-retention-check-interval=50ms"] });

@@ -11,7 +11,7 @@ namespace ActorBroker.Tests.History;
 /// <summary>The test acts as the gateway and advances the clock.</summary>
 public sealed class EventWriterTests : TestKit
 {
-    private readonly EventTrail _trail;
+    private readonly EventRecorder _trail;
     private readonly IActorRef _writer;
     private readonly TestProbe _mailbox;
 
@@ -19,13 +19,13 @@ public sealed class EventWriterTests : TestKit
         : base("""akka { loglevel = OFF, scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit", test.single-expect-default = 60s }""")
     {
         _mailbox = CreateTestProbe();
-        var trail = _trail = new EventTrail(_mailbox, new NodeId(2), new FakeTimeProvider());
+        var trail = _trail = new EventRecorder(_mailbox, new NodeId(2), new FakeTimeProvider());
         Action<Produce, IActorRef> write = TestActor.Tell;
         _writer = ActorOfAsTestActorRef<EventWriterActor>(Props.Create(() => new EventWriterActor(trail, write)));
     }
 
     [Fact]
-    public void An_event_is_written_again_when_it_is_refused_or_lost_and_the_next_one_waits()
+    public void Rejected_or_lost_event_is_retried_and_the_next_one_waits()
     {
         Add([Of("billing"), Of("shipping")]);
         var first = ExpectMsg<Produce>();
@@ -44,7 +44,7 @@ public sealed class EventWriterTests : TestKit
     }
 
     [Fact]
-    public void What_happens_to_many_partitions_at_once_is_few_events()
+    public void Changes_to_many_partitions_are_aggregated_into_few_events()
     {
         Add(Enumerable.Range(0, 250).Select(number =>
             new CausalEvent(EventKinds.Election, $"node 2 took the lead of {CausalEvent.PartitionsMark}", "node 1 is gone") { Partitions = [new("orders", number)], Epoch = 2 }));
@@ -56,7 +56,7 @@ public sealed class EventWriterTests : TestKit
     }
 
     [Fact]
-    public void A_group_that_never_rests_leaves_room_for_others_and_the_gap_is_told()
+    public void Constantly_rebalancing_group_is_rate_limited_and_the_gap_is_reported()
     {
         Add([.. Enumerable.Repeat(Of("restless"), EventWriterActor.PerMinuteOfOneMax + 7), Of("billing")]);
 
@@ -68,7 +68,7 @@ public sealed class EventWriterTests : TestKit
     }
 
     [Fact]
-    public void What_a_writer_that_stands_still_is_sent_is_bounded()
+    public void Backlog_of_a_stalled_writer_is_bounded()
     {
         var large = Of("billing") with { Partitions = [.. Enumerable.Repeat(new TopicPartition("four", 0), 200_000)] };
 
@@ -81,7 +81,7 @@ public sealed class EventWriterTests : TestKit
     }
 
     [Fact]
-    public void One_address_has_few_events_whatever_it_calls_itself()
+    public void Events_are_rate_limited_per_address_regardless_of_client_id()
     {
         for (var client = 0; client < 1000; client++)
         {
@@ -98,7 +98,7 @@ public sealed class EventWriterTests : TestKit
     [InlineData("null")]
     [InlineData("""{"kind":"node"}""")]
     [InlineData("""{"kind":"node","what":null,"cause":"c"}""")]
-    public void What_is_no_event_is_read_as_none(string json) => Assert.Null(CausalEvent.FromJson(System.Text.Encoding.UTF8.GetBytes(json)));
+    public void Invalid_record_is_not_parsed_as_an_event(string json) => Assert.Null(CausalEvent.FromJson(System.Text.Encoding.UTF8.GetBytes(json)));
 
     [Fact]
     public void An_event_of_a_later_version_is_read() =>

@@ -6,10 +6,10 @@ namespace ActorBroker.Tests.Limits;
 public sealed class LogGateTests
 {
     [Fact]
-    public void One_line_a_period_passes_and_the_next_one_tells_how_many_did_not()
+    public void One_line_passes_per_period_and_the_next_reports_the_suppressed_count()
     {
         var clock = new FakeTimeProvider();
-        var gate = new LogGate(clock, TimeSpan.FromSeconds(5));
+        var gate = new LogRateLimiter(clock, TimeSpan.FromSeconds(5));
 
         Assert.True(gate.TryPass(out var held));
         Assert.Equal(0, held);
@@ -18,14 +18,14 @@ public sealed class LogGateTests
         clock.Advance(TimeSpan.FromSeconds(5));
         Assert.True(gate.TryPass(out held));
         Assert.Equal(2, held);
-        Assert.Equal(" (and 2 more since the last such line)", LogGate.More(held));
+        Assert.Equal(" (and 2 more since the last such line)", LogRateLimiter.More(held));
     }
 
     [Fact]
-    public void The_same_passes_once_a_period_and_leaves_room_for_others()
+    public void Repeated_line_passes_once_per_period_and_leaves_room_for_others()
     {
         var clock = new FakeTimeProvider();
-        var gate = new LogGate(clock, TimeSpan.FromSeconds(5), linesMax: 2);
+        var gate = new LogRateLimiter(clock, TimeSpan.FromSeconds(5), linesMax: 2);
 
         Assert.True(gate.TryPass(out _, subject: "a"));
         Assert.False(gate.TryPass(out _, subject: "a"));
@@ -38,10 +38,10 @@ public sealed class LogGateTests
     }
 
     [Fact]
-    public void A_client_with_much_to_tell_of_leaves_room_for_others()
+    public void Noisy_client_leaves_room_for_others()
     {
         var clock = new FakeTimeProvider();
-        var gate = new LogGate(clock, TimeSpan.FromSeconds(5), linesMax: 4, sourceLinesMax: 2);
+        var gate = new LogRateLimiter(clock, TimeSpan.FromSeconds(5), linesMax: 4, sourceLinesMax: 2);
 
         Assert.Equal([true, true, false], [.. Enumerable.Range(0, 3).Select(n => gate.TryPass(out _, "loud", subject: n))]);
         Assert.True(gate.TryPass(out var held, "other", subject: "another"));
@@ -56,7 +56,7 @@ public sealed class LogGateTests
     [Fact]
     public void Clients_of_one_address_leave_room_for_each_other()
     {
-        var gate = new LogGate(new FakeTimeProvider(), TimeSpan.FromSeconds(5), linesMax: 10, sourceLinesMax: 3, clientLinesMax: 2);
+        var gate = new LogRateLimiter(new FakeTimeProvider(), TimeSpan.FromSeconds(5), linesMax: 10, sourceLinesMax: 3, clientLinesMax: 2);
 
         Assert.Equal([true, true, false], [.. Enumerable.Range(0, 3).Select(_ => gate.TryPass(out var _, "here", "loud"))]);
         Assert.True(gate.TryPass(out _, "here", "other"));

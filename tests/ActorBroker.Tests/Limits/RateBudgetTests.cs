@@ -7,7 +7,7 @@ public sealed class RateBudgetTests
     private static readonly TimeSpan Start = TimeSpan.FromDays(3);
 
     [Fact]
-    public void What_was_not_spent_for_a_second_is_there_at_once_and_the_rest_takes_its_time()
+    public void One_second_of_unused_budget_is_available_as_a_burst_and_the_rest_is_throttled()
     {
         var budget = new RateBudget(100);
         budget.Spend(100, Start);
@@ -17,8 +17,8 @@ public sealed class RateBudgetTests
 
         Assert.Equal(TimeSpan.FromSeconds(2.5), budget.DebtAt(Start));
         Assert.Equal(TimeSpan.FromSeconds(0.5), budget.DebtAt(Start + TimeSpan.FromSeconds(2)));
-        Assert.False(budget.IsWhole(Start + TimeSpan.FromSeconds(3)));
-        Assert.True(budget.IsWhole(Start + TimeSpan.FromSeconds(3.5)));
+        Assert.False(budget.IsReplenished(Start + TimeSpan.FromSeconds(3)));
+        Assert.True(budget.IsReplenished(Start + TimeSpan.FromSeconds(3.5)));
     }
 
     /// <summary>For a client that waits until its debt is paid, however much it spends at a time.</summary>
@@ -54,7 +54,7 @@ public sealed class RateBudgetTests
     }
 
     [Fact]
-    public void Clients_that_have_paid_are_forgotten_and_those_for_whom_there_is_no_room_share_one_budget()
+    public void Clients_without_debt_are_evicted_and_overflow_clients_share_one_budget()
     {
         var budgets = new RateBudgets(max: 3);
         for (var client = 0; client < 10; client++)

@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Limits;
 public sealed class SharedLimitTests : TestKit
 {
     [Fact]
-    public void What_there_is_room_for_is_taken_and_no_more()
+    public void Acquisition_succeeds_up_to_the_limit()
     {
         var limit = new SharedLimit(100, room: 10);
         var turn = new LimitTurn(limit, CreateTestProbe());
@@ -22,7 +22,7 @@ public sealed class SharedLimitTests : TestKit
     }
 
     [Fact]
-    public void Who_finds_nothing_taken_gets_all_that_it_wants()
+    public void First_client_gets_any_amount_when_nothing_is_in_use()
     {
         var limit = new SharedLimit(100, room: 10);
 
@@ -30,7 +30,7 @@ public sealed class SharedLimitTests : TestKit
     }
 
     [Fact]
-    public void Turns_come_in_the_order_of_asking_and_only_when_there_is_room()
+    public void Waiters_are_served_in_order_and_only_when_there_is_room()
     {
         var limit = new SharedLimit(100, room: 10);
         var (first, second) = (CreateTestProbe(), CreateTestProbe());
@@ -42,7 +42,7 @@ public sealed class SharedLimitTests : TestKit
         limit.Give(5);
         ExpectNothing(first);
         limit.Give(5);
-        first.ExpectMsg<RoomFree>();
+        first.ExpectMsg<MemoryAvailable>();
         ExpectNothing(second);
         Assert.False(limit.TryTake(1, new LimitTurn(limit, CreateTestProbe())));    // a later client does not overtake
         Assert.False(limit.TryTake(1, secondTurn));
@@ -50,13 +50,13 @@ public sealed class SharedLimitTests : TestKit
         firstTurn.End();
         ExpectNothing(second);
         limit.Give(90);
-        second.ExpectMsg<RoomFree>();
+        second.ExpectMsg<MemoryAvailable>();
         secondTurn.End();
         Assert.True(limit.TryTake(1, new LimitTurn(limit, CreateTestProbe())));
     }
 
     [Fact]
-    public void Who_gives_up_lets_the_next_one_through()
+    public void Cancelled_waiter_unblocks_the_next()
     {
         var limit = new SharedLimit(100, room: 10);
         var (first, second, third) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
@@ -68,15 +68,15 @@ public sealed class SharedLimitTests : TestKit
         }
 
         limit.Give(50);
-        first.ExpectMsg<RoomFree>();
+        first.ExpectMsg<MemoryAvailable>();
         turns[1].End();
         turns[0].End();
-        third.ExpectMsg<RoomFree>();
+        third.ExpectMsg<MemoryAvailable>();
         ExpectNothing(second);
     }
 
     [Fact]
-    public void One_at_a_time_may_exceed_a_limit_of_things_that_grow()
+    public void One_growing_holder_at_a_time_may_exceed_the_limit()
     {
         var limit = new SharedLimit(100, room: 1, mayExceed: true);
         var (first, second) = (CreateTestProbe(), CreateTestProbe());
@@ -85,16 +85,16 @@ public sealed class SharedLimitTests : TestKit
         firstTurn.Queue();
         secondTurn.Queue();
 
-        first.ExpectMsg<RoomFree>();
+        first.ExpectMsg<MemoryAvailable>();
         Assert.True(limit.TryTake(200, firstTurn));
         ExpectNothing(second);
         Assert.False(limit.TryTake(1, secondTurn));
         firstTurn.End();
-        second.ExpectMsg<RoomFree>();
+        second.ExpectMsg<MemoryAvailable>();
     }
 
     [Fact]
-    public void A_client_that_goes_gives_back_all_that_is_held_and_what_is_taken_for_it_later()
+    public void Closed_client_releases_its_current_and_later_acquisitions()
     {
         var limit = new SharedLimit(100, room: 10);
         var share = new LimitShare(limit);

@@ -7,7 +7,7 @@ namespace ActorBroker.Tests.Membership;
 /// <summary>Members are written as letters, oldest first: <c>S</c> this node, <c>h</c> reachable, <c>x</c> unreachable; <c>j</c> and <c>y</c> are reachable and unreachable joining members.</summary>
 public class ExpulsionTests
 {
-    private const int Patience = 15;
+    private const int TimeLimit = 15;
 
     [Theory]
     [InlineData("Shx", 15, "2")]
@@ -17,7 +17,7 @@ public class ExpulsionTests
     [InlineData("hSxx", 15, "2 3")]
     [InlineData("Syy", 15, "1 2")]
     [InlineData("xSj", 20, "0")]
-    public void Who_hears_most_expels_those_that_it_has_lost_and_older_ones_later(string members, int after, string expelled) =>
+    public void Majority_side_downs_unreachable_members_and_older_ones_later(string members, int after, string expelled) =>
         Assert.Equal((after, expelled), First((members, 60)));
 
     [Theory]
@@ -25,30 +25,30 @@ public class ExpulsionTests
     [InlineData("xS", "1")]
     [InlineData("xxhSx", "3")]
     [InlineData("xxSj", "2")]
-    public void Who_does_not_hear_most_expels_itself_alone(string members, string self) => Assert.Equal((Patience, self), First((members, 60)));
+    public void Minority_side_downs_only_itself(string members, string self) => Assert.Equal((TimeLimit, self), First((members, 60)));
 
     [Fact]
-    public void Who_is_heard_again_has_all_of_its_time_anew() => Assert.Equal((15 + Patience, "2"), First(("Shx", 14), ("Shh", 1), ("Shx", 60)));
+    public void Reachable_again_resets_the_timeout() => Assert.Equal((15 + TimeLimit, "2"), First(("Shx", 14), ("Shh", 1), ("Shx", 60)));
 
     [Fact]
-    public void A_cut_that_heals_node_by_node_in_the_last_moment_ends_only_who_is_still_lost() => Assert.Equal((Patience, "4"), First(("Shhxx", 14), ("Shhhx", 60)));
+    public void Partition_that_heals_at_the_last_moment_downs_only_still_unreachable_nodes() => Assert.Equal((TimeLimit, "4"), First(("Shhxx", 14), ("Shhhx", 60)));
 
     [Fact]
-    public void Nodes_that_come_and_go_end_no_others_and_keep_no_dead_one() =>
-        Assert.Equal((Patience, "4"), First(("Shhxx", 4), ("Shxhx", 4), ("Sxhhx", 4), ("Shhxx", 4)));
+    public void Flapping_nodes_neither_down_others_nor_keep_a_dead_node() =>
+        Assert.Equal((TimeLimit, "4"), First(("Shhxx", 4), ("Shxhx", 4), ("Sxhhx", 4), ("Shhxx", 4)));
 
     [Fact]
-    public void A_moment_in_the_minority_expels_nobody() => Assert.Equal((18, "2"), First(("Shx", 14), ("Sxx", 3), ("Shx", 60)));
+    public void Brief_minority_downs_no_node() => Assert.Equal((18, "2"), First(("Shx", 14), ("Sxx", 3), ("Shx", 60)));
 
     [Fact]
-    public void Times_in_the_minority_do_not_add_up() => Assert.Equal((11 + Patience, "0"), First(("Sxx", 10), ("Shh", 1), ("Sxx", 60)));
+    public void Times_in_the_minority_do_not_add_up() => Assert.Equal((11 + TimeLimit, "0"), First(("Sxx", 10), ("Shh", 1), ("Sxx", 60)));
 
     /// <returns>The seconds until the first members are downed, and their indexes.</returns>
     private static (int Seconds, string Places) First(params (string Members, int Seconds)[] times)
     {
-        var expulsion = new Expulsion(At(times[0].Members.IndexOf('S', StringComparison.Ordinal)), TimeSpan.FromSeconds(Patience));
+        var expulsion = new DowningPolicy(At(times[0].Members.IndexOf('S', StringComparison.Ordinal)), TimeSpan.FromSeconds(TimeLimit));
         return times.SelectMany(time => Enumerable.Repeat(time.Members, time.Seconds))
-            .Select(members => expulsion.Look([.. members.Select((state, place) => new HeardMember(At(place), state is 'j' or 'y', state is 'x' or 'y'))], TimeSpan.FromSeconds(1)))
+            .Select(members => expulsion.Check([.. members.Select((state, place) => new ObservedMember(At(place), state is 'j' or 'y', state is 'x' or 'y'))], TimeSpan.FromSeconds(1)))
             .Select((expelled, second) => (second + 1, Places: string.Join(' ', expelled.Select(member => member.Uid).Order())))
             .First(each => each.Places.Length > 0);
     }

@@ -14,61 +14,61 @@ public sealed class NodeAdmissionTests
     public NodeAdmissionTests() => _admission = new NodeAdmission(_peers, () => _now);
 
     [Fact]
-    public void Alone_and_not_a_member_yet_a_node_founds_nothing()
+    public void Lone_node_that_is_not_a_member_does_not_bootstrap()
     {
-        Assert.False(_admission.MayFound);
+        Assert.False(_admission.MayBootstrap);
         Join(2, joined: 1);
-        Assert.True(_admission.MayFound);
+        Assert.True(_admission.MayBootstrap);
     }
 
     [Fact]
-    public void Only_the_oldest_founds_and_only_when_all_others_know_of_no_cluster()
+    public void Only_the_oldest_node_bootstraps_and_only_if_no_other_knows_a_cluster()
     {
         Join(2, joined: 1);
         Join(1, joined: 2);
         Join(3, joined: 3);
-        Assert.False(_admission.MayFound);
-        _admission.Answered(AddressOf(1), hasMetadata: false);
-        Assert.False(_admission.MayFound);
-        _admission.Answered(AddressOf(3), hasMetadata: true);
-        Assert.False(_admission.MayFound);
-        _admission.Answered(AddressOf(3), hasMetadata: false);
-        Assert.True(_admission.MayFound);
+        Assert.False(_admission.MayBootstrap);
+        _admission.Responded(AddressOf(1), hasMetadata: false);
+        Assert.False(_admission.MayBootstrap);
+        _admission.Responded(AddressOf(3), hasMetadata: true);
+        Assert.False(_admission.MayBootstrap);
+        _admission.Responded(AddressOf(3), hasMetadata: false);
+        Assert.True(_admission.MayBootstrap);
     }
 
     [Fact]
-    public void A_node_founds_nothing_while_a_running_seed_has_not_joined()
+    public void Node_does_not_bootstrap_while_a_running_seed_has_not_joined()
     {
         Join(2, joined: 1);
-        _peers.Follow(new MembersSeen([.. _members.Values], AwaitsSeeds: true));
+        _peers.Follow(new MembershipView([.. _members.Values], AwaitsSeeds: true));
 
-        Assert.False(_admission.MayFound);
+        Assert.False(_admission.MayBootstrap);
     }
 
     [Fact]
-    public void An_answer_does_not_count_for_another_node_at_the_same_address()
+    public void Response_does_not_count_for_another_node_at_the_same_address()
     {
         Join(2, joined: 1);
         Join(1, joined: 2);
-        _admission.Answered(AddressOf(1), hasMetadata: false);
+        _admission.Responded(AddressOf(1), hasMetadata: false);
 
-        _peers.Follow(new MembersSeen([_members.Values[0], FakeMetadataLeader.MemberAt(3, FakeMetadataLeader.AddressOf(1))]));
+        _peers.Follow(new MembershipView([_members.Values[0], FakeMetadataLeader.MemberAt(3, FakeMetadataLeader.AddressOf(1))]));
 
-        Assert.False(_admission.MayFound);
+        Assert.False(_admission.MayBootstrap);
     }
 
     [Fact]
-    public void A_younger_node_founds_nothing()
+    public void Younger_node_does_not_bootstrap()
     {
         Join(1, joined: 1);
         Join(2, joined: 2);
-        _admission.Answered(AddressOf(1), hasMetadata: false);
+        _admission.Responded(AddressOf(1), hasMetadata: false);
 
-        Assert.False(_admission.MayFound);
+        Assert.False(_admission.MayBootstrap);
     }
 
     [Fact]
-    public void An_accepted_node_serves_when_all_have_answered_or_had_their_time()
+    public void Accepted_node_serves_once_all_peers_respond_or_time_out()
     {
         Join(2, joined: 1);
         Join(1, joined: 2);
@@ -86,7 +86,7 @@ public sealed class NodeAdmissionTests
     }
 
     [Fact]
-    public void A_node_that_nobody_accepted_serves_never()
+    public void Unaccepted_node_never_serves()
     {
         Join(2, joined: 1);
         _ = _admission.IsDue();
@@ -96,7 +96,7 @@ public sealed class NodeAdmissionTests
     }
 
     [Fact]
-    public void A_member_that_nobody_accepts_says_so_twice_a_minute()
+    public void Unaccepted_member_logs_twice_a_minute()
     {
         Assert.Empty(RemindersWithin(seconds: 100));    // a node that waits for seeds logs that instead
         Join(2, joined: 1);
@@ -120,7 +120,7 @@ public sealed class NodeAdmissionTests
     private void Join(int node, int joined)
     {
         _members.Add(joined, FakeMetadataLeader.MemberAt(node, FakeMetadataLeader.AddressOf(node)));
-        _peers.Follow(new MembersSeen([.. _members.Values]));
+        _peers.Follow(new MembershipView([.. _members.Values]));
     }
 
     private static Address AddressOf(int node) => Address.Parse(FakeMetadataLeader.AddressOf(node));

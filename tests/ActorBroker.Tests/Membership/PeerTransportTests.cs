@@ -35,22 +35,22 @@ public sealed class PeerTransportTests : TestKit
         var transport = Props.Create(() => new PeerTransportActor(settings, _replicas));
         Sys.ActorOf(Props.Create(() => new Parent(transport, _broker, _peer)), "broker");
         _transport = _broker.ExpectMsg<IActorRef>();
-        _transport.Tell(new MembersSeen([new ClusterMember(_peer.Ref.Path.Address, new NodeId(Peer), MemberStatus.Up, IsReachable: true)]));
+        _transport.Tell(new MembershipView([new ClusterMember(_peer.Ref.Path.Address, new NodeId(Peer), MemberStatus.Up, IsReachable: true)]));
     }
 
     [Fact]
     public void Only_controller_messages_reach_the_controller_and_an_unreadable_one_is_skipped()
     {
         var link = Attach(ClusterImage.Empty).Links[Peer].Actor;
-        IPeerMessage[] data = [new TransactionCheckAnswered(1, 0), new DeadLettersPassed(default, null), new WrittenForNode("t", 0, 1, 2)];
+        IPeerMessage[] data = [new TransactionCheckResponded(1, 0), new DeadLettersPassed(default, null), new WrittenForNode("t", 0, 1, 2)];
         var control = new LeaveNode(Peer, IsGone: false);
 
-        _transport.Tell(new PeerDelivery(Peer, [new PeerLetter("unknown", []), .. data.Append(control).Select(Encode)]));
+        _transport.Tell(new PeerDelivery(Peer, [new InboundPeerRpc("unknown", []), .. data.Append(control).Select(Encode)]));
 
         Assert.All(data, message => _broker.ExpectMsgFrom(link, message));
         _controller.ExpectMsgFrom(link, control);
 
-        PeerLetter Encode(IPeerMessage message) => new(_serializer.Manifest(message), _serializer.ToBinary(message));
+        InboundPeerRpc Encode(IPeerMessage message) => new(_serializer.Manifest(message), _serializer.ToBinary(message));
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class PeerTransportTests : TestKit
         _transport.Tell(new AskPeerTicket(9), TestActor);
         _transport.Tell(new AskPeerTicket(Peer), TestActor);
         _transport.Tell(new TicketWanted(Peer));
-        _transport.Tell(new PeerTicket(Peer, [new PeerPlace("peer", 1)], [1]), _peer);
+        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1]), _peer);
         _transport.Tell(new Identify(0), TestActor);
         ExpectMsg<ActorIdentity>();
         Sys.ActorSelection("/user/broker/controller").Tell("nothing was sent before this");
@@ -96,7 +96,7 @@ public sealed class PeerTransportTests : TestKit
     public void A_restarted_controller_gets_the_links_and_versions_of_its_predecessor()
     {
         Attach(ClusterImage.Empty);
-        _transport.Tell(new PeerTicket(Peer, [new PeerPlace("peer", 1)], [1], Events: 7, KeepsReceipts: true), _peer);
+        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1], Events: 7, KeepsReceipts: true), _peer);
         var link = _controller.ExpectMsg<PeersChanged>().Links[Peer];
 
         Assert.True(link is { EventsVersion: 7, KeepsReceipts: true });
@@ -108,7 +108,7 @@ public sealed class PeerTransportTests : TestKit
     {
         Attach(ClusterImage.Empty);
 
-        _transport.Tell(new PeerTicket(Peer, [new PeerPlace("peer", 1)], [1], Events: 7, For: 9), _peer);
+        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1], Events: 7, For: 9), _peer);
 
         Assert.Null(Attach(ClusterImage.Empty).Links[Peer].EventsVersion);
     }
@@ -117,11 +117,11 @@ public sealed class PeerTransportTests : TestKit
     public void A_link_needs_a_new_ticket_when_another_process_has_become_its_node()
     {
         Attach(ClusterImage.Empty);
-        _transport.Tell(new PeerTicket(Peer, [new PeerPlace("peer", 1)], [1]), _peer);
+        _transport.Tell(new PeerTicket(Peer, [new PeerEndpoint("peer", 1)], [1]), _peer);
         var link = _controller.ExpectMsg<PeersChanged>().Links[Peer].Actor;
 
         var replacement = new ClusterMember(_peer.Ref.Path.Address, new NodeId(Peer), MemberStatus.Up, IsReachable: true, Guid.NewGuid());
-        _transport.Tell(new MembersSeen([replacement]));
+        _transport.Tell(new MembershipView([replacement]));
         _controller.ExpectMsg<PeersChanged>();
         link.Tell(new LeaveProgress(1, true));
 

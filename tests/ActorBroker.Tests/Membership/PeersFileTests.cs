@@ -18,7 +18,7 @@ public sealed class PeersFileTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void What_is_written_is_read_and_nothing_is_not_an_error()
+    public void Peers_round_trip_and_a_missing_file_is_not_an_error()
     {
         Assert.Empty(PeersFile.Read(_files, _folder.Path));
         PeersFile.Write(_files, _folder.Path, TwoAndThree);
@@ -33,7 +33,7 @@ public sealed class PeersFileTests : IDisposable
     }
 
     [Fact]
-    public void Without_configured_seeds_the_lowest_number_is_the_first_to_found_a_cluster_anew()
+    public void Without_configured_seeds_the_lowest_node_id_bootstraps_first()
     {
         Assert.Equal([One, Two, Three], PeersFile.Seeds([], TwoAndThree, new NodeId(1), One));
         Assert.Equal([One, Two, Three], PeersFile.Seeds([], [(new NodeId(1), One), (new NodeId(3), Three)], new NodeId(2), Two));
@@ -41,7 +41,7 @@ public sealed class PeersFileTests : IDisposable
     }
 
     [Fact]
-    public void Configured_seeds_come_first_and_stay_alone_when_nobody_is_known()
+    public void Configured_seeds_come_first_and_are_the_only_ones_without_known_peers()
     {
         Assert.Equal([Three, One, Two], PeersFile.Seeds([Three], TwoAndThree, new NodeId(1), One));
         Assert.Equal([Three], PeersFile.Seeds([Three], [], new NodeId(1), One));

@@ -11,29 +11,29 @@ public sealed class ReplicaPeersTests() : TestKit("akka.loglevel = OFF")
     private readonly ReplicaPeers _peers = new(image: new());
 
     [Fact]
-    public void Mail_goes_to_the_link_of_its_node_and_by_the_transport_where_there_is_none_yet()
+    public void Messages_use_the_peer_link_or_the_transport_until_one_exists()
     {
         var (transport, link) = (CreateTestProbe(), CreateTestProbe());
-        var mail = LinkedNodes.Append(0, [1]);
+        var envelope = LinkedNodes.Append(0, [1]);
         _peers.Publish(transport, ImmutableDictionary<int, IActorRef>.Empty);
 
-        _peers.Send(mail);
-        transport.ExpectMsg(mail);
+        _peers.Send(envelope);
+        transport.ExpectMsg(envelope);
 
         _peers.Publish(transport, ImmutableDictionary<int, IActorRef>.Empty.Add(LinkedNodes.Receiver, link));
-        _peers.Send(mail);
-        link.ExpectMsg(mail);
+        _peers.Send(envelope);
+        link.ExpectMsg(envelope);
         Assert.False(transport.HasMessages);
-        mail.Records!.Dispose();
+        envelope.Records!.Dispose();
     }
 
     [Fact]
-    public void Records_that_nobody_could_take_are_given_back()
+    public void Undeliverable_records_are_released()
     {
-        var mail = LinkedNodes.Append(0, [1]);
+        var envelope = LinkedNodes.Append(0, [1]);
 
-        _peers.Send(mail);
+        _peers.Send(envelope);
 
-        Assert.Throws<ObjectDisposedException>(() => mail.Records!.Bytes);
+        Assert.Throws<ObjectDisposedException>(() => envelope.Records!.Bytes);
     }
 }

@@ -44,7 +44,7 @@ public sealed class LocalStoreTests : IDisposable
     [InlineData("url = \"s3://id:hunter2@bucket\"", "broker.object-store.url is neither")]
     [InlineData("url = \"s3://b\", endpoint = \"http://127.0.0.1:1\", secret-key = hunter2", "broker.object-store.access-key is missing")]
     [InlineData("url = \"az://c\", endpoint = \"http://127.0.0.1:1\"", "broker.object-store.connection-string is missing")]
-    public void Wrong_setting_is_named_without_its_secret(string settings, string expected)
+    public void Invalid_setting_is_reported_without_its_secret(string settings, string expected)
     {
         var config = NodeConfig.Build(new() { Config = $"broker.object-store {{ {settings} }}" });
 

@@ -108,7 +108,7 @@ public sealed class ObjectCacheTests : IDisposable
     }
 
     [Fact]
-    public async Task Forgotten_chunk_is_downloaded_again()
+    public async Task Invalidated_chunk_is_downloaded_again()
     {
         await VerifyAsync(First, 0, 10);
         await File.WriteAllBytesAsync(Directory.GetFiles(Folder).Single(), new byte[Chunk]);
@@ -120,7 +120,7 @@ public sealed class ObjectCacheTests : IDisposable
     }
 
     [Fact]
-    public async Task Chunk_that_is_forgotten_under_a_reader_keeps_its_file_until_the_reader_is_done()
+    public async Task Chunk_invalidated_during_a_read_keeps_its_file_until_the_reader_is_done()
     {
         await VerifyAsync(First, Chunk, 10);
         _store.Faults = (_, _) => new(Latency);

@@ -44,7 +44,7 @@ public sealed class BrokerMeterTests
     }
 
     [Fact]
-    public async Task A_group_whose_consumers_are_away_is_seen_to_fall_behind_also_after_a_restart()
+    public async Task Lag_of_an_inactive_group_grows_also_after_a_restart()
     {
         using var folder = new TemporaryFolder();
         using var meter = new MeterReading(node: 72);
@@ -75,7 +75,7 @@ public sealed class BrokerMeterTests
     }
 
     [Fact]
-    public async Task The_lag_of_a_group_is_known_in_partitions_that_only_another_node_has()
+    public async Task Group_lag_includes_partitions_hosted_only_on_other_nodes()
     {
         using var one = new MeterReading(node: 73);
         using var two = new MeterReading(node: 74);
@@ -104,7 +104,7 @@ public sealed class BrokerMeterTests
     }
 
     [Fact]
-    public async Task Every_instrument_has_a_unit_and_says_what_it_means()
+    public async Task Every_instrument_has_a_unit_and_a_description()
     {
         using var meter = new MeterReading(node: 75);
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { NodeId = 75 });

@@ -21,7 +21,7 @@ public sealed class LogLinesTests
         Assert.Matches($"^{Start}INFO  {shown}  Node 1 leads$", LogLines.Format(new Info(source, typeof(PartitionActor), "Node 1 leads")));
 
     [Fact]
-    public void An_exception_follows_its_line_unless_the_system_refused_something()
+    public void Exception_follows_its_line_unless_it_is_an_operating_system_error()
     {
         var failed = LogLines.Format(new Error(new InvalidOperationException("bug"), "mine", typeof(PartitionActor), "It failed"));
         var refused = LogLines.Format(new Error(new IOException("No space left"), "mine", typeof(PartitionActor), "It was not written: No space left"));
@@ -31,7 +31,7 @@ public sealed class LogLinesTests
     }
 
     [Fact]
-    public void Nobody_makes_up_a_line_with_the_name_of_a_client() =>
+    public void Client_name_cannot_inject_a_log_line() =>
         Assert.EndsWith("  Client x\n    2026 y", LogLines.Format(new Warning("mine", typeof(PartitionActor), "Client x\r\n2026 y")), StringComparison.Ordinal);
 
     [Theory]
@@ -45,11 +45,11 @@ public sealed class LogLinesTests
     [InlineData("TLS handshake failed on channel [a->b](Id=1)\n  Error: One or more errors occurred. (Failed to write)", false)]
     [InlineData("TLS handshake failed on channel [a->b](Id=1)\n  Error: The remote certificate was rejected", true)]
     [InlineData("Scheduled sending of heartbeat was delayed", true)]
-    public void Warnings_of_Akka_are_shown_unless_they_are_of_nodes_that_are_away(string text, bool isShown) =>
+    public void Akka_warnings_are_shown_except_for_unreachable_nodes(string text, bool isShown) =>
         Assert.Equal(isShown, IsShown(new Warning("remoting (akka://ActorBroker)", typeof(Akka.Cluster.Cluster), text)));
 
     [Fact]
-    public void What_Akka_tells_its_developers_is_left_out_and_all_of_the_broker_stays()
+    public void Akka_developer_messages_are_filtered_and_broker_messages_are_kept()
     {
         Assert.False(IsShown(new Info("remoting (akka://ActorBroker)", typeof(Akka.Cluster.Cluster), "Starting remoting")));
         Assert.True(IsShown(new Info("mine", typeof(PartitionActor), "Disassociated")));

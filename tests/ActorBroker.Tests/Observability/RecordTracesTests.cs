@@ -11,12 +11,12 @@ namespace ActorBroker.Tests.Observability;
 public sealed class RecordTracesTests : IDisposable
 {
     private static readonly TopicPartition Orders = new("orders", 3);
-    private readonly HeardSpans _spans = new();
+    private readonly RecordedSpans _spans = new();
 
     public void Dispose() => _spans.Dispose();
 
     [Fact]
-    public async Task Replication_is_a_span_until_most_replicas_have_the_record_and_fails_with_its_leader()
+    public async Task Replication_span_ends_at_majority_replication_and_fails_with_its_leader()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "before");
@@ -58,7 +58,7 @@ public sealed class RecordTracesTests : IDisposable
     }
 
     [Fact]
-    public void Records_that_their_producers_do_not_sample_cost_no_memory()
+    public void Unsampled_records_allocate_nothing()
     {
         var batch = Batch(CompressionCodec.None, [.. Enumerable.Repeat(_spans.Header("00"), 1000)]);
         RecordTraces.Delivered(new NodeId(1), Orders, batch, Offset.Zero, null);

@@ -12,7 +12,7 @@ public class CompactionTests
         [("cleanup.policy", "compact"), ("segment.ms", "1"), ("min.cleanable.dirty.ratio", "0"), ("delete.retention.ms", "0")];
 
     [Fact]
-    public async Task Every_replica_compacts_its_log_by_itself_and_one_that_was_away_brings_nothing_back()
+    public async Task Replicas_compact_independently_and_a_returning_replica_resurrects_nothing()
     {
         await using var trio = await ReplicaTrio.StartAsync(Compacted);
         await WriteAsync(trio, "a", "old");
@@ -66,14 +66,14 @@ public class CompactionTests
         trio.CutOff(3, isCut: false);
         await CompactedAsync(trio, "a=27 b=28 c=29 last=1", 3);
 
-        await trio.ForgetAllAsync(3);
+        await trio.KillAndWipeAsync(3);
         await trio.RestartAsync(3);
         await CompactedAsync(trio, "a=27 b=28 c=29 last=1", 3);
     }
 
     /// <summary>Nothing else rolls the active segment.</summary>
     [Fact]
-    public async Task What_is_superseded_goes_after_the_longest_lag_although_its_segment_was_still_written_to()
+    public async Task Superseded_record_in_the_active_segment_is_removed_after_the_maximum_lag()
     {
         await using var trio = await ReplicaTrio.StartAsync([("cleanup.policy", "compact"), ("max.compaction.lag.ms", "1"), ("delete.retention.ms", "0")]);
         await WriteAsync(trio, "a", "old");

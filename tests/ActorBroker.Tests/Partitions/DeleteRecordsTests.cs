@@ -20,7 +20,7 @@ public sealed class DeleteRecordsTests
     public async Task Deleted_records_stay_deleted_after_an_immediate_failover()
     {
         await using var trio = await StartAsync();
-        await trio.IsQuietAsync();
+        await trio.QuiescedAsync();
 
         Assert.IsType<RecordsDeleted>(await trio.AskAsync(1, FirstTwo));
         trio.CutOff(1);

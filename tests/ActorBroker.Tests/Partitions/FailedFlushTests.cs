@@ -5,7 +5,7 @@ namespace ActorBroker.Tests.Partitions;
 public sealed class FailedFlushTests
 {
     [Fact]
-    public async Task Replicas_whose_records_the_kernel_dropped_after_a_failed_flush_wait_for_the_one_that_has_them()
+    public async Task Replicas_that_lost_records_in_a_failed_flush_wait_for_the_intact_replica()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a", "b", "c");

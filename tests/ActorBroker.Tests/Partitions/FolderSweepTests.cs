@@ -71,7 +71,7 @@ public sealed class FolderSweepTests : IDisposable
 
     /// <summary>The disk filled up before the folder's owner was recorded.</summary>
     [Fact]
-    public void A_folder_that_was_being_made_is_deleted_unless_it_has_records()
+    public void Partly_created_folder_is_deleted_unless_it_has_records()
     {
         foreach (var name in new[] { "empty-0", "begun-0", "full-0" })
         {

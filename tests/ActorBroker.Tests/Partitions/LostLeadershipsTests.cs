@@ -17,35 +17,35 @@ public sealed class LostLeadershipsTests
     public LostLeadershipsTests() => _leaderships = new LostLeaderships(new NodeId(1), _directory);
 
     [Fact]
-    public void One_that_has_no_leader_for_longer_than_an_election_takes_is_told_of()
+    public void Partition_leaderless_for_longer_than_an_election_is_reported()
     {
         Is(PartitionRole.Follower, NodeId.None);
-        Assert.Empty(_leaderships.Look(_image));
+        Assert.Empty(_leaderships.Scan(_image));
 
-        var lost = Assert.Single(_leaderships.Look(_image));
+        var lost = Assert.Single(_leaderships.Scan(_image));
         Assert.Equal(("orders-0", 0), (lost.Partition.ToString(), lost.Epoch.Value));
         Assert.Equal(_image.Topic("orders")!.Partitions[0].Replicas, lost.OutOfSync);    // no replica is in sync
 
         var known = _image.WithTopic("orders", _image.Topic("orders")!.Partitions[0] with { OutOfSync = [new NodeId(1)] });
-        Assert.Empty(_leaderships.Look(known));
+        Assert.Empty(_leaderships.Scan(known));
     }
 
     [Theory]
     [InlineData(PartitionRole.Leader, -1)]
     [InlineData(PartitionRole.Follower, 2)]
-    public void One_that_has_a_leader_is_not(PartitionRole role, int followed)
+    public void Partition_with_a_leader_is_not_reported(PartitionRole role, int followed)
     {
-        Assert.Empty(_leaderships.Look(_image));    // it is still being opened
+        Assert.Empty(_leaderships.Scan(_image));    // it is still being opened
         Is(role, new NodeId(followed));
-        Assert.Empty(_leaderships.Look(_image));
+        Assert.Empty(_leaderships.Scan(_image));
     }
 
     [Fact]
-    public void Nor_is_one_that_nobody_expects_here()
+    public void Partition_not_expected_on_this_node_is_not_reported()
     {
         var elsewhere = new LostLeaderships(new NodeId(2), _directory);
-        Assert.Empty(elsewhere.Look(_image));
-        Assert.Empty(elsewhere.Look(_image));
+        Assert.Empty(elsewhere.Scan(_image));
+        Assert.Empty(elsewhere.Scan(_image));
     }
 
     private void Is(PartitionRole role, NodeId followed) => _directory.Set(

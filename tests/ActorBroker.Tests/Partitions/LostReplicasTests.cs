@@ -13,27 +13,27 @@ public sealed class LostReplicasTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task What_is_left_leads_alone_with_all_that_it_has_and_gets_others_again(bool wasRestarted)
+    public async Task Surviving_replica_leads_with_all_its_records_and_gains_new_replicas(bool wasRestarted)
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a", "b");
         await trio.AreSameAsync(1, 2, 3);
-        await trio.ForgetAllAsync(1);
-        await trio.ForgetAllAsync(2);
+        await trio.KillAndWipeAsync(1);
+        await trio.KillAndWipeAsync(2);
         if (wasRestarted)
         {
             await trio.KillAsync(3);
             await trio.StartNodeAsync(3);
         }
 
-        trio.Publish(trio.Partition.LeftTo(new NodeId(3), new LeaderEpoch(101)));
+        trio.Publish(trio.Partition.WithSoleReplica(new NodeId(3), new LeaderEpoch(101)));
         Assert.Equal(3, await trio.LeaderAsync(above: 101, 3));
         await trio.StoreAsync(3, "c");
         Assert.Equal(["a", "b", "c"], await trio.ReadAsync(3));
 
         trio.Publish(trio.Partition with { Leader = new NodeId(3), Epoch = new LeaderEpoch(trio.EpochOf(3)) });
         await trio.StartNodeAsync(1);
-        await trio.MoveAsync(7, -1, 1);
+        await trio.ReassignAsync(7, -1, 1);
         await trio.StoreAsync(3, "d");
         await trio.AreSameAsync(1, 3);
     }
@@ -42,13 +42,13 @@ public sealed class LostReplicasTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task What_begins_empty_can_move_at_once(bool isAnew)
+    public async Task Partition_recreated_empty_can_be_reassigned_immediately(bool isAnew)
     {
         await using var trio = await ReplicaTrio.StartAsync([1]);
         await trio.KillAsync(1);
         if (isAnew)
         {
-            trio.Publish(trio.Partition.LeftTo(new NodeId(2), new LeaderEpoch(101)) with { HasMoved = true });
+            trio.Publish(trio.Partition.WithSoleReplica(new NodeId(2), new LeaderEpoch(101)) with { HasMoved = true });
         }
         else
         {
@@ -60,14 +60,14 @@ public sealed class LostReplicasTests
         var node = isAnew ? 2 : 1;
         await trio.LeaderAsync(above: 1, node);
         trio.Publish(trio.Partition with { Leader = new NodeId(node), Epoch = new LeaderEpoch(trio.EpochOf(node)) });
-        await trio.MoveAsync(7, from: node, to: 3);
+        await trio.ReassignAsync(7, from: node, to: 3);
         await trio.StoreAsync(await trio.LeaderAsync(above: 1, 3), "a");
         Assert.Equal(["a"], await trio.ReadAsync(3));
     }
 
     /// <summary>A less loaded node becomes the preferred leader before any replica has started.</summary>
     [Fact]
-    public async Task A_partition_begins_whose_replicas_are_in_another_order_already()
+    public async Task Partition_starts_after_its_replica_order_has_changed()
     {
         await using var trio = await ReplicaTrio.StartAsync([2, 1, 3]);
         await trio.StoreAsync(await trio.LeaderAsync(above: 0, 1, 2), "a");
@@ -75,13 +75,13 @@ public sealed class LostReplicasTests
     }
 
     [Fact]
-    public async Task A_preferred_leader_gets_its_partition_when_somebody_asks_for_it()
+    public async Task Preferred_leader_takes_over_on_request()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a");
         await Eventually.TrueAsync(() =>
         {
-            trio[1].Partitions.Tell(new HandOverPartition(trio.Topic.Id, 0, new NodeId(3)), ActorRefs.NoSender);    // again: it may lag at first
+            trio[1].Partitions.Tell(new TransferPartitionLeadership(trio.Topic.Id, 0, new NodeId(3)), ActorRefs.NoSender);    // again: it may lag at first
             return trio[3].Directory.FindLeader(ReplicaTrio.Name) is not null;
         });
     }

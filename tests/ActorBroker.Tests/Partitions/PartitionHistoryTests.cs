@@ -16,10 +16,10 @@ public sealed class PartitionHistoryTests : SessionKit
         var image = Images.OfNodes(2).WithTopic("t", Images.Partition(0, 1).Moving(to: 2));
         var elected = new LeaderElected(new TopicPartition("t", 0), image.Topic("t")!.Id, node, new(2))
         {
-            Succession = new Succession(NodeId.None, IsHandedOver: false, PeersSeen.Empty),
+            Succession = new Succession(NodeId.None, IsTransferred: false, PeerLiveness.Empty),
         };
 
-        new EventTrail(Client, node, Node().Clock).AddElection(elected, image);
+        new EventRecorder(Client, node, Node().Clock).AddElection(elected, image);
 
         Assert.Equal("a reassignment of a single replica starts with a new epoch", Client.ExpectMsg<WriteEvent>().Event.Cause);
     }

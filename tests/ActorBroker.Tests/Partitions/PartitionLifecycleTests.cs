@@ -55,11 +55,11 @@ public sealed class PartitionLifecycleTests
         trio.Publish(trio.Partition with { Move = AddNode2 });
         trio[1].Partitions.Tell(ReplicaTick.Instance);
         await Eventually.TrueAsync(async () => await trio.StoreAsync(1, "never refused") > 0 && trio.EpochOf(1) == 2);
-        await trio.FinishMoveAsync();
+        await trio.FinishReassignmentAsync();
         Assert.IsType<OffsetFound>(await trio.AskAsync(1, ConfirmedEnd));
 
         await trio.KillAsync(2);
-        trio.Publish(trio.Partition.LeftTo(new NodeId(1), new LeaderEpoch(101)));
+        trio.Publish(trio.Partition.WithSoleReplica(new NodeId(1), new LeaderEpoch(101)));
         await trio.LeaderAsync(above: 101, 1);
         await trio.StoreAsync(1, "b");
 
@@ -82,7 +82,7 @@ public sealed class PartitionLifecycleTests
     }
 
     [Fact]
-    public async Task A_single_replica_on_a_full_disk_answers_reads_that_need_leader_confirmation()
+    public async Task Single_replica_on_a_full_disk_serves_reads_that_need_leader_confirmation()
     {
         await using var trio = await ReplicaTrio.StartAsync([1]);
         await trio.StoreAsync(1, "a");

@@ -30,7 +30,7 @@ public sealed class PartitionOffsetTests
             Assert.IsType<Appended>(await trio.AppendAsync(1, batch.ToArray()));
         }
 
-        await trio.MoveAsync(5, from: 2, to: 3);
+        await trio.ReassignAsync(5, from: 2, to: 3);
 
         Assert.Equal(1, await FindAsync(trio, OffsetQuestion.MaxTimestamp));
         Assert.Equal(-1, await FindAsync(trio, OffsetQuestion.AtTimestamp, 4001));
@@ -55,14 +55,14 @@ public sealed class PartitionOffsetTests
         await trio.StoreAsync(1, new string('x', 1_500_000));
         trio.Configure("segment.bytes", "1048576");
 
-        await trio.MoveAsync(5, from: -1, to: 3);
+        await trio.ReassignAsync(5, from: -1, to: 3);
 
         await trio.AreSameAsync(1, 2, 3);
     }
 
-    private static async Task<long> FindAsync(ReplicaTrio trio, OffsetQuestion question, long timestamp = 0)
+    private static async Task<long> FindAsync(ReplicaTrio trio, OffsetQuestion query, long timestamp = 0)
     {
-        var request = new FindOffset(default, question, timestamp, LeaderEpoch.None) { IsCommittedOnly = true };
+        var request = new FindOffset(default, query, timestamp, LeaderEpoch.None) { IsCommittedOnly = true };
         return Assert.IsType<OffsetFound>(await trio.AskAsync(await trio.LeaderAsync(above: 0, 1, 2, 3), request)).Offset.Value;
     }
 }

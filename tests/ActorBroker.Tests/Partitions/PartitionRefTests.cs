@@ -24,7 +24,7 @@ public sealed class PartitionRefTests : TestKit
     }
 
     [Fact]
-    public void What_waits_goes_before_what_comes_later_with_its_sender()
+    public void Buffered_messages_are_delivered_first_and_keep_their_sender()
     {
         _route.Tell("one", TestActor);
         _route.Tell("two", TestActor);
@@ -41,7 +41,7 @@ public sealed class PartitionRefTests : TestKit
     }
 
     [Fact]
-    public void Asleep_its_owner_is_told_once_that_somebody_waits()
+    public void Passivated_partition_requests_activation_once()
     {
         Assert.True(_route.TryPassivate(Left));
         _route.Tell("one", TestActor);
@@ -52,7 +52,7 @@ public sealed class PartitionRefTests : TestKit
     }
 
     [Fact]
-    public void Who_waits_already_keeps_it_from_falling_asleep()
+    public void Buffered_message_prevents_passivation()
     {
         _route.Open(_partition);
         Assert.True(_route.TryClose());
@@ -64,15 +64,15 @@ public sealed class PartitionRefTests : TestKit
     }
 
     [Fact]
-    public void More_than_may_wait_is_refused_and_the_rest_is_kept()
+    public void Buffer_overflow_is_rejected_and_buffered_messages_are_kept()
     {
         for (var i = 0; i < 5; i++)
         {
             _route.Tell(new Fetch(new RequestId(i, 0), Offset.Zero, 1, 0, LeaderEpoch.None), TestActor);
         }
 
-        Assert.Equal((3, FetchError.Overloaded), Told(ExpectMsg<FetchRefused>()));
-        Assert.Equal((4, FetchError.Overloaded), Told(ExpectMsg<FetchRefused>()));
+        Assert.Equal((3, FetchError.Overloaded), Outcome(ExpectMsg<FetchRefused>()));
+        Assert.Equal((4, FetchError.Overloaded), Outcome(ExpectMsg<FetchRefused>()));
         _route.Open(_partition);
         for (var i = 0; i < 3; i++)
         {
@@ -81,7 +81,7 @@ public sealed class PartitionRefTests : TestKit
     }
 
     [Fact]
-    public void At_its_end_all_who_wait_and_all_who_come_are_refused_and_who_watches_is_told()
+    public void Termination_rejects_buffered_and_later_messages_and_notifies_watchers()
     {
         Watch(_route);
         _route.Tell(new Append(new RequestId(1, 0), BatchLease.CopyOf([1]), Acks.All), TestActor);
@@ -90,13 +90,13 @@ public sealed class PartitionRefTests : TestKit
 
         Assert.Equal(AppendError.NotLeader, ExpectMsg<AppendRefused>().Error);
         ExpectTerminated(_route);
-        Assert.Equal((2, FetchError.NotLeader), Told(ExpectMsg<FetchRefused>()));
+        Assert.Equal((2, FetchError.NotLeader), Outcome(ExpectMsg<FetchRefused>()));
         Watch(_route);
         ExpectTerminated(_route);
     }
 
     [Fact]
-    public void Passing_a_message_on_allocates_nothing()
+    public void Forwarding_allocates_nothing()
     {
         var sink = new Sink(_partition);
         _route.Open(sink);
@@ -119,7 +119,7 @@ public sealed class PartitionRefTests : TestKit
     }
 
     [Fact]
-    public async Task Senders_keep_their_order_while_it_is_closed_and_opened_under_them()
+    public async Task Sender_order_is_kept_across_concurrent_close_and_open()
     {
         const int Senders = 4;
         const int Messages = 20_000;
@@ -136,10 +136,10 @@ public sealed class PartitionRefTests : TestKit
             },
             TaskCreationOptions.LongRunning)).ToArray();
 
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (!received.Task.IsCompleted)
         {
-            patience.Token.ThrowIfCancellationRequested();
+            timeout.Token.ThrowIfCancellationRequested();
             route.Open(target);
             if (route.TryClose())
             {
@@ -152,7 +152,7 @@ public sealed class PartitionRefTests : TestKit
         Assert.Equal("", await received.Task);
     }
 
-    private static (int Call, FetchError Error) Told(FetchRefused refused) => ((int)refused.Id.Call, refused.Error);
+    private static (int Call, FetchError Error) Outcome(FetchRefused refused) => ((int)refused.Id.Call, refused.Error);
 
     private sealed class Sink(IActorRef other) : MinimalActorRef
     {

@@ -13,7 +13,7 @@ namespace ActorBroker.Tests.Partitions;
 /// <summary>The partitions of one node, in isolation. The test plays the controller, and reads the events for it from <see cref="NextAsync"/>.</summary>
 internal sealed class PartitionsNode : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
     private readonly ChannelReader<object> _events;
 
     private PartitionsNode(int id, ActorSystem system, ChannelReader<object> events, IActorRef partitions, IActorRef watch, FailingFiles files, NodeStorage storage, PartitionDirectory directory)
@@ -57,13 +57,13 @@ internal sealed class PartitionsNode : IAsyncDisposable
             node?.Seen?.Invoke(message);
             events.Writer.TryWrite(message);
         };
-        var watch = system.ActorOf(PeerWatchActor.Props(peers, ProcessId.From(Guid.NewGuid())), "peers");
+        var watch = system.ActorOf(PeerLivenessActor.Props(peers, ProcessId.From(Guid.NewGuid())), "peers");
         var created = new TaskCompletionSource<IActorRef>(TaskCreationOptions.RunContinuationsAsynchronously);
         system.ActorOf(
             Props.Create(() => new Parent(
                 Props.Create(() => new PartitionHostActor(new NodeId(id), read.TopicDefaults, read.Partition, read.Cleaning, 1, storage, directory, throttles, peers, watch)), hear, created)),
             "broker");
-        node = new PartitionsNode(id, system, events.Reader, await created.Task.WaitAsync(Patience), watch, files, storage, directory);
+        node = new PartitionsNode(id, system, events.Reader, await created.Task.WaitAsync(TimeLimit), watch, files, storage, directory);
         return node;
     }
 
@@ -77,13 +77,13 @@ internal sealed class PartitionsNode : IAsyncDisposable
     /// <summary>The next event of a type; skips other events.</summary>
     public async Task<T> NextAsync<T>(Func<T, bool>? isMeant = null)
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(TimeLimit);
         var others = new List<object>();
         try
         {
             while (true)
             {
-                var next = await _events.ReadAsync(patience.Token);
+                var next = await _events.ReadAsync(timeout.Token);
                 if (next is T found && isMeant?.Invoke(found) != false)
                 {
                     return found;
@@ -94,13 +94,13 @@ internal sealed class PartitionsNode : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"node {Id}: no {typeof(T).Name} within {Patience}, only: {string.Join("; ", others)}");
+            throw new TimeoutException($"node {Id}: no {typeof(T).Name} within {TimeLimit}, only: {string.Join("; ", others)}");
         }
     }
 
     public async Task CloseAsync()
     {
-        await Partitions.Ask<PartitionsClosed>(new ClosePartitions(), Patience);
+        await Partitions.Ask<PartitionsClosed>(new ClosePartitions(), TimeLimit);
         await System.Terminate();
     }
 

@@ -90,7 +90,7 @@ public sealed class ReplicaPassivationTests
         await trio.StoreAsync(1, "a");
         await PassivatedAsync(trio, end: 1, 1, 2, 3);
 
-        await trio.ForgetAllAsync(3);
+        await trio.KillAndWipeAsync(3);
         await trio.RestartAsync(3);
 
         await PassivatedAsync(trio, end: 1, 1, 2, 3);
@@ -102,13 +102,13 @@ public sealed class ReplicaPassivationTests
     {
         await using var trio = await StartAsync();
         await trio.StoreAsync(1, "a");
-        await trio.MoveAsync(1, from: 3, to: -1);
-        await trio.MoveAsync(2, from: 2, to: -1);
+        await trio.ReassignAsync(1, from: 3, to: -1);
+        await trio.ReassignAsync(2, from: 2, to: -1);
 
         await PassivatedAsync(trio, end: 1, 1);
         var last = await trio.StoreAsync(1, "b");
         await PassivatedAsync(trio, last + 1, 1);
-        await trio.MoveAsync(3, from: -1, to: 2);
+        await trio.ReassignAsync(3, from: -1, to: 2);
 
         await trio.AreSameAsync(1, 2);
         Assert.Equal(["=a", "=b"], trio.RecordsOf(2));
@@ -127,7 +127,7 @@ public sealed class ReplicaPassivationTests
     public async Task An_unused_partition_that_has_gained_a_replica_confirms_no_read_without_it()
     {
         await using var trio = await ReplicaTrio.StartAsync([1]);
-        await trio.MoveAsync(1, from: -1, to: 2);
+        await trio.ReassignAsync(1, from: -1, to: 2);
         trio.CutOff(1);
 
         Assert.Equal(FetchError.NotLeader, Assert.IsType<FetchRefused>(await trio.AskAsync(1, ConfirmedEnd)).Error);
@@ -136,10 +136,10 @@ public sealed class ReplicaPassivationTests
     private static async Task<ReplicaTrio> StartAsync(params (string Key, string Value)[] configs)
     {
         var trio = await ReplicaTrio.StartAsync([1, 2, 3], ["broker.partition.idle-timeout=200ms"], configs);
-        await trio.IsQuietAsync();
+        await trio.QuiescedAsync();
         return trio;
     }
 
     private static Task PassivatedAsync(ReplicaTrio trio, long end, params int[] nodes) => Eventually.TrueAsync(() => nodes.All(
-        node => trio[node].Directory.Find(ReplicaTrio.Name)?.Actor is PartitionRef { IsAsleep: true } route && route.Figures.End >= end));
+        node => trio[node].Directory.Find(ReplicaTrio.Name)?.Actor is PartitionRef { IsPassivated: true } route && route.Metrics.End >= end));
 }

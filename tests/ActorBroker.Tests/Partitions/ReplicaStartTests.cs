@@ -15,11 +15,11 @@ public sealed class ReplicaStartTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_node_that_hears_of_a_move_to_it_when_that_is_taken_back_has_lost_nothing(bool hasFirstReplicas)
+    public void Node_that_learns_of_an_already_cancelled_reassignment_reports_no_loss(bool hasFirstReplicas)
     {
         var withdrawal = new PartitionMove(7, new NodeId(3), Self).Withdrawing(Self);
 
-        var start = StartOf(new Assign(new LeaderEpoch(5), withdrawal) { Replicas = [new(1), new(2), new(3)], HasFirstReplicas = hasFirstReplicas });
+        var start = StartOf(new ReplicaAssignment(new LeaderEpoch(5), withdrawal) { Replicas = [new(1), new(2), new(3)], HasFirstReplicas = hasFirstReplicas });
 
         Assert.Equal((null, null), (start.State, start.Remark));
     }
@@ -27,26 +27,26 @@ public sealed class ReplicaStartTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_log_that_is_not_there_is_missed_only_where_the_replica_stays(bool stays)
+    public void Missing_log_counts_as_lost_only_where_the_replica_stays(bool stays)
     {
         var withdrawal = new PartitionMove(7, new NodeId(3), Self).Withdrawing(stays ? new NodeId(3) : Self);
         var former = ReplicaState.Of(Guid.Empty, 0, HardState.New(new Raft.Membership([new(1), new(2), new(Self.Value)])));
 
-        var start = StartOf(new Assign(new LeaderEpoch(5), withdrawal) { Replicas = [new(1), new(2), stays ? Self : new(3)] }, former);
+        var start = StartOf(new ReplicaAssignment(new LeaderEpoch(5), withdrawal) { Replicas = [new(1), new(2), stays ? Self : new(3)] }, former);
 
         Assert.Equal(stays, start.Remark is not null);
     }
 
     [Fact]
-    public void A_node_that_has_nothing_of_a_replica_that_stays_with_it_says_so()
+    public void Node_reports_an_assigned_replica_whose_data_is_missing()
     {
         var withdrawal = new PartitionMove(7, new NodeId(3), Self).Withdrawing(new NodeId(3));
 
-        var start = StartOf(new Assign(new LeaderEpoch(5), withdrawal) { Replicas = [new(1), new(2), Self] });
+        var start = StartOf(new ReplicaAssignment(new LeaderEpoch(5), withdrawal) { Replicas = [new(1), new(2), Self] });
 
         Assert.Null(start.State);
         Assert.Contains("is gone", start.Remark, StringComparison.Ordinal);
     }
 
-    private static ReplicaStart StartOf(Assign assign, ReplicaState? stored = null) => ReplicaStart.Of(assign, Self, stored, hasLog: false, DateTimeOffset.UnixEpoch.AddYears(60));
+    private static ReplicaStart StartOf(ReplicaAssignment assign, ReplicaState? stored = null) => ReplicaStart.Of(assign, Self, stored, hasLog: false, DateTimeOffset.UnixEpoch.AddYears(60));
 }

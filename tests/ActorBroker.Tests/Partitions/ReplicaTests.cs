@@ -11,7 +11,7 @@ namespace ActorBroker.Tests.Partitions;
 public class ReplicaTests
 {
     [Fact]
-    public async Task The_first_replica_leads_a_new_partition_and_all_have_what_it_acknowledges()
+    public async Task First_replica_leads_a_new_partition_and_all_replicas_get_acknowledged_records()
     {
         await using var trio = await ReplicaTrio.StartAsync();
 
@@ -23,7 +23,7 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task A_follower_sends_producers_and_consumers_away()
+    public async Task Follower_rejects_producers_and_consumers()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await Eventually.TrueAsync(() => trio[2].Directory.Find(ReplicaTrio.Name) is not null);
@@ -34,7 +34,7 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task When_the_leader_is_killed_another_has_everything_and_the_old_one_follows_it_later()
+    public async Task Failover_keeps_all_records_and_the_old_leader_rejoins_as_a_follower()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a");
@@ -49,7 +49,7 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task A_leader_that_is_cut_off_acknowledges_nothing_and_what_it_took_is_replaced()
+    public async Task Isolated_leader_acknowledges_nothing_and_its_uncommitted_records_are_replaced()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a");
@@ -67,12 +67,12 @@ public class ReplicaTests
 
     /// <summary>On an out-of-range error, consumers reset to the log's start or end.</summary>
     [Fact]
-    public async Task Only_a_leader_that_still_leads_says_that_there_is_no_such_offset()
+    public async Task Only_a_confirmed_leader_returns_offset_out_of_range()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         var beyond = new Fetch(default, new Offset(1), 100, 0, LeaderEpoch.None);
         Assert.Equal(FetchError.OffsetOutOfRange, Assert.IsType<FetchRefused>(await trio.AskAsync(1, beyond)).Error);
-        await trio.IsQuietAsync();
+        await trio.QuiescedAsync();
         Assert.Equal(FetchError.OffsetOutOfRange, Assert.IsType<FetchRefused>(await trio.AskAsync(1, beyond)).Error);
 
         trio.CutOff(1);
@@ -84,7 +84,7 @@ public class ReplicaTests
 
     /// <summary>Kafka's Java client sends its second batch to the new leader while the first still awaits a response from the old one.</summary>
     [Fact]
-    public async Task A_producers_second_batch_does_not_overtake_its_first_and_one_that_was_forgotten_goes_on()
+    public async Task Second_batch_does_not_overtake_the_first_and_an_expired_producer_continues()
     {
         await using var trio = await ReplicaTrio.StartAsync();
 
@@ -99,13 +99,13 @@ public class ReplicaTests
 
     /// <summary>A client that restores a changelog up to a stale end offset continues with stale state.</summary>
     [Fact]
-    public async Task Only_a_leader_that_still_leads_confirms_where_the_log_ends()
+    public async Task Only_a_confirmed_leader_confirms_the_log_end_offset()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         var end = new FindOffset(default, OffsetQuestion.Latest, -1, LeaderEpoch.None) { ConfirmsLeader = true };
         await trio.StoreAsync(1, "a");
         Assert.Equal(new Offset(1), Assert.IsType<OffsetFound>(await trio.AskAsync(1, end)).Offset);
-        await trio.IsQuietAsync();
+        await trio.QuiescedAsync();
         Assert.Equal(new Offset(1), Assert.IsType<OffsetFound>(await trio.AskAsync(1, end)).Offset);
 
         trio.CutOff(1);
@@ -116,7 +116,7 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task Who_does_not_want_to_wait_for_the_others_is_answered_by_the_leader_alone()
+    public async Task Append_without_acks_all_is_acknowledged_by_the_leader_alone()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         trio.CutOff(1);
@@ -126,7 +126,7 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task A_topic_may_want_more_than_a_majority_to_have_a_record()
+    public async Task Minimum_ISR_can_exceed_the_majority()
     {
         await using var trio = await ReplicaTrio.StartAsync(("min.insync.replicas", "3"));
         await trio.StoreAsync(1, "a");
@@ -149,16 +149,16 @@ public class ReplicaTests
         await using var trio = await ReplicaTrio.StartAsync([1], ("min.insync.replicas", "2"));
         await trio.StoreAsync(1, "a");
 
-        await trio.MoveAsync(5, from: -1, to: 2);
+        await trio.ReassignAsync(5, from: -1, to: 2);
         await trio.StoreAsync(await trio.LeaderAsync(above: 0, 1, 2), "b");
 
-        await trio.MoveAsync(6, from: 2, to: -1);
+        await trio.ReassignAsync(6, from: 2, to: -1);
         await trio.StoreAsync(1, "c");
         Assert.Equal(["a", "b", "c"], await trio.ReadAsync(1));
     }
 
     [Fact]
-    public async Task A_replica_that_is_back_counts_as_in_sync_though_nobody_writes()
+    public async Task Returning_replica_rejoins_the_ISR_without_new_writes()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a");
@@ -185,7 +185,7 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task All_killed_at_once_lose_nothing_that_was_acknowledged()
+    public async Task Killing_all_replicas_loses_no_acknowledged_record()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a", "b", "c");
@@ -204,7 +204,7 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task A_replica_that_lost_records_in_a_power_cut_does_not_bring_their_loss_to_the_others()
+    public async Task Records_lost_by_one_replica_in_a_power_failure_survive_on_the_others()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a", "b", "c");
@@ -239,7 +239,7 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task Records_deleted_at_the_leader_are_deleted_everywhere_also_where_nobody_was()
+    public async Task Record_deletion_reaches_every_replica_including_an_offline_one()
     {
         await using var trio = await ReplicaTrio.StartAsync(("segment.bytes", "1048576"));
         await trio.StoreAsync(1, "a");
@@ -259,7 +259,7 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task Who_was_away_gets_the_whole_batch_of_which_the_first_records_were_deleted()
+    public async Task Returning_replica_gets_the_whole_of_a_partly_deleted_batch()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a");
@@ -288,12 +288,12 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task A_node_that_ends_in_order_has_another_lead_at_once()
+    public async Task Graceful_shutdown_transfers_leadership_without_an_offset_gap()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a");
 
-        await trio[1].Partitions.Ask<LeadershipHandedOver>(new HandOverLeaderships(), TimeSpan.FromSeconds(30));
+        await trio[1].Partitions.Ask<LeadershipTransferred>(new TransferAllLeaderships(), TimeSpan.FromSeconds(30));
 
         var leader = await trio.LeaderAsync(above: 1, 2, 3);
         Assert.Equal(2, trio.EpochOf(leader));
@@ -306,9 +306,9 @@ public class ReplicaTests
         await using var trio = await ReplicaTrio.StartAsync([1]);
         await trio.StoreAsync(1, "a");
 
-        await trio.MoveAsync(5, from: -1, to: 2);
+        await trio.ReassignAsync(5, from: -1, to: 2);
         await trio.StoreAsync(1, "b");
-        await trio.MoveAsync(6, from: -1, to: 3);
+        await trio.ReassignAsync(6, from: -1, to: 3);
         await trio.StoreAsync(1, "c");
 
         await trio.AreSameAsync(1, 2, 3);
@@ -317,12 +317,12 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task A_leader_gives_its_place_to_another_node_and_has_nothing_left()
+    public async Task Leader_reassigned_to_another_node_keeps_no_data()
     {
         await using var trio = await ReplicaTrio.StartAsync([1, 2]);
         await trio.StoreAsync(1, "a");
 
-        await trio.MoveAsync(5, from: 1, to: 3);
+        await trio.ReassignAsync(5, from: 1, to: 3);
 
         await Eventually.TrueAsync(() => !Directory.Exists(trio[1].Storage.FolderOf(ReplicaTrio.Name)));
         var leader = await trio.LeaderAsync(above: 1, 2, 3);
@@ -332,12 +332,12 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task A_partition_goes_back_to_one_replica_and_that_one_may_sleep_and_be_restarted()
+    public async Task Partition_shrunk_to_one_replica_can_be_passivated_and_restarted()
     {
         await using var trio = await ReplicaTrio.StartAsync([1, 2]);
         await trio.StoreAsync(1, "a");
 
-        await trio.MoveAsync(5, from: 2, to: -1);
+        await trio.ReassignAsync(5, from: 2, to: -1);
         await trio.StoreAsync(1, "b");
         await trio.KillAsync(2);
         await trio.KillAsync(1);
@@ -347,7 +347,7 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task A_follower_whose_folder_is_gone_gets_everything_anew()
+    public async Task Follower_that_lost_its_folder_is_rebuilt()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a", "b");
@@ -364,12 +364,12 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task Nodes_that_were_all_killed_before_they_began_a_partition_begin_it_later()
+    public async Task Partition_starts_after_all_its_nodes_were_killed_before_starting_it()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         foreach (var node in (int[])[1, 2, 3])
         {
-            await trio.ForgetAllAsync(node);
+            await trio.KillAndWipeAsync(node);
         }
 
         foreach (var node in (int[])[1, 2, 3])
@@ -382,11 +382,11 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task A_follower_that_does_not_know_who_is_in_its_group_says_that_it_is_lost_until_it_is_brought_back()
+    public async Task Follower_without_group_membership_reports_itself_lost_until_it_is_rebuilt()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a", "b");
-        await trio.ForgetAllAsync(3);
+        await trio.KillAndWipeAsync(3);
         trio.Publish(trio.Partition with { HasMoved = true });
 
         await trio.RestartAsync(3);
@@ -394,10 +394,10 @@ public class ReplicaTests
         trio.CutOff(3);
         trio.Publish(trio.Partition with { Move = new PartitionMove(5, new NodeId(3), new NodeId(3)) });
         trio.Publish(trio.Partition.With(new MoveCancelled(trio.Topic.Id, 0, 0, MustWithdraw: true)));    // its node could not be reached
-        await trio.FinishMoveAsync();
+        await trio.FinishReassignmentAsync();
         trio.CutOff(3, isCut: false);
         await trio[3].NextAsync<ReplicaLost>();
-        await trio.MoveAsync(6, from: 3, to: 3);
+        await trio.ReassignAsync(6, from: 3, to: 3);
 
         await trio.AreSameAsync(1, 2, 3);
         await trio.KillAsync(2);
@@ -405,7 +405,7 @@ public class ReplicaTests
     }
 
     [Fact]
-    public async Task A_leader_whose_disk_is_full_serves_consumers_until_another_leads()
+    public async Task Leader_with_a_full_disk_serves_consumers_until_a_failover()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a");
@@ -423,7 +423,7 @@ public class ReplicaTests
 
     /// <summary>As when the node's metadata is on the same full disk, so it cannot learn of the new leader.</summary>
     [Fact]
-    public async Task A_leader_whose_disk_is_full_and_that_hears_of_nobody_does_not_keep_consumers_for_ever()
+    public async Task Leader_with_a_full_disk_and_no_news_of_a_successor_eventually_rejects_consumers()
     {
         await using var trio = await ReplicaTrio.StartAsync();
         await trio.StoreAsync(1, "a");

@@ -19,7 +19,7 @@ namespace ActorBroker.Tests.Partitions;
 internal sealed class ReplicaTrio : IAsyncDisposable
 {
     public static readonly TopicPartition Name = new("t", 0);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
     private readonly TemporaryFolder _folder = new();
     private readonly PacedTime _time = new();
     private readonly ConcurrentDictionary<int, PartitionsNode> _nodes = [];
@@ -28,7 +28,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     private readonly ConcurrentDictionary<int, int> _boots = [];
     private string[] _settings = [];
     private int _calls;
-    private int _mails;
+    private int _envelopes;
 
     public TopicImage Topic { get; private set; } = new(
         Guid.NewGuid(), "t", false, [new PartitionImage(0, [new NodeId(1), new NodeId(2), new NodeId(3)], new NodeId(1), new LeaderEpoch(1))],
@@ -76,7 +76,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     }
 
     /// <summary>Makes a single replica reopen its log in the next epoch.</summary>
-    public static Assign ElectionAbove(int epoch) => new(new LeaderEpoch(epoch), Move: null) { IsLeftAlone = true };
+    public static ReplicaAssignment ElectionAbove(int epoch) => new(new LeaderEpoch(epoch), Move: null) { IsLeftAlone = true };
 
     public async Task StartNodeAsync(int id)
     {
@@ -113,14 +113,14 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     }
 
     /// <summary>Publishes one reassignment step as the metadata would, and waits until the group completes it.</summary> <param name="from">−1: a replica is added.</param> <param name="to">−1: a replica is removed.</param>
-    public async Task MoveAsync(long number, int from, int to)
+    public async Task ReassignAsync(long number, int from, int to)
     {
         Publish(Partition with { Move = new PartitionMove(number, from < 0 ? NodeId.None : new NodeId(from), to < 0 ? NodeId.None : new NodeId(to)) });
-        await FinishMoveAsync();
+        await FinishReassignmentAsync();
     }
 
     /// <summary>Waits until the group completes the current reassignment.</summary>
-    public async Task FinishMoveAsync()
+    public async Task FinishReassignmentAsync()
     {
         while (Partition.Move is { } move)
         {
@@ -161,14 +161,14 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     public void Cut(int from, int to, bool isCut = true) => _cut[(from, to)] = isCut;
 
     /// <summary>Waits until no replica sends anything for a second, in which an active leader sends five heartbeats.</summary>
-    public async Task IsQuietAsync()
+    public async Task QuiescedAsync()
     {
-        var (mails, since) = (-1, 0L);
+        var (envelopes, since) = (-1, 0L);
         await Eventually.TrueAsync(() =>
         {
-            if (mails != Volatile.Read(ref _mails))
+            if (envelopes != Volatile.Read(ref _envelopes))
             {
-                (mails, since) = (Volatile.Read(ref _mails), Clock.GetTimestamp());
+                (envelopes, since) = (Volatile.Read(ref _envelopes), Clock.GetTimestamp());
             }
 
             return Clock.GetElapsedTime(since) > TimeSpan.FromSeconds(1);
@@ -183,7 +183,7 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     }
 
     /// <summary>Kills the node and deletes its log and its hard state.</summary>
-    public async Task ForgetAllAsync(int node)
+    public async Task KillAndWipeAsync(int node)
     {
         await KillAsync(node);
         Directory.Delete(Path.Combine(_folder.Path, $"node{node}"), recursive: true);
@@ -225,12 +225,12 @@ internal sealed class ReplicaTrio : IAsyncDisposable
     public int EpochOf(int node) => this[node].Directory.Find(Name)!.Epoch.Value;
 
     public Task<IReply> AppendAsync(int node, byte[] batch, Acks acks = Acks.All) =>
-        this[node].Directory.Find(Name)!.Actor.Ask<IReply>(new Append(new RequestId(Interlocked.Increment(ref _calls), 0), BatchLease.CopyOf(batch), acks), Patience);
+        this[node].Directory.Find(Name)!.Actor.Ask<IReply>(new Append(new RequestId(Interlocked.Increment(ref _calls), 0), BatchLease.CopyOf(batch), acks), TimeLimit);
 
     public async Task<long> StoreAsync(int node, params string[] values) =>
         Assert.IsType<Appended>(await AppendAsync(node, KafkaRequests.Batch(values))).BaseOffset.Value;
 
-    public Task<IReply> AskAsync(int node, IPartitionMessage question) => this[node].Directory.Find(Name)!.Actor.Ask<IReply>(question, Patience);
+    public Task<IReply> AskAsync(int node, IPartitionMessage request) => this[node].Directory.Find(Name)!.Actor.Ask<IReply>(request, TimeLimit);
 
     /// <summary>What consumers can read at the leader.</summary>
     public async Task<List<string>> ReadAsync(int node, long from = 0)
@@ -338,17 +338,17 @@ internal sealed class ReplicaTrio : IAsyncDisposable
 
     private sealed class Peers(ReplicaTrio trio, int from) : IReplicaPeers
     {
-        public void Send(ReplicaMail mail)
+        public void Send(ReplicaEnvelope envelope)
         {
-            var to = mail.Message.To.Node;
-            if (trio.Reach(from, to)?.Directory.Find(Name with { Partition = mail.Partition }) is { } route)
+            var to = envelope.Message.To.Node;
+            if (trio.Reach(from, to)?.Directory.Find(Name with { Partition = envelope.Partition }) is { } route)
             {
-                Interlocked.Increment(ref trio._mails);
-                route.Actor.Tell(mail with { Session = mail.Session.Mirrored() });
+                Interlocked.Increment(ref trio._envelopes);
+                route.Actor.Tell(envelope with { Session = envelope.Session.Mirrored() });
             }
             else
             {
-                mail.Records?.Dispose();
+                envelope.Records?.Dispose();
             }
         }
 

@@ -9,7 +9,7 @@ public sealed class SmallMessageQueueTests
     private readonly SmallMessageQueue _queue = new();
 
     [Fact]
-    public void Messages_come_in_their_order_and_what_is_put_first_before_them()
+    public void Messages_are_dequeued_in_order_and_prepended_ones_first()
     {
         Add("two", "three");
         _queue.EnqueueFirst(Message("one"));
@@ -21,7 +21,7 @@ public sealed class SmallMessageQueueTests
     }
 
     [Fact]
-    public void Empty_it_takes_messages_at_both_ends_again()
+    public void Emptied_queue_accepts_messages_at_both_ends()
     {
         Add("one");
         Assert.Equal(["one"], TakeAll());
@@ -32,7 +32,7 @@ public sealed class SmallMessageQueueTests
     }
 
     [Fact]
-    public void It_grows_with_what_waits_and_keeps_the_order()
+    public void Queue_grows_and_keeps_the_order()
     {
         var expected = new Queue<object>();
         for (var burst = 1; burst <= 100; burst++)
@@ -56,7 +56,7 @@ public sealed class SmallMessageQueueTests
     }
 
     [Fact]
-    public void What_is_left_goes_to_the_dead_letters()
+    public void Remaining_messages_go_to_dead_letters()
     {
         var dead = new UnboundedMessageQueue();
         Add("one", "two");
@@ -67,7 +67,7 @@ public sealed class SmallMessageQueueTests
     }
 
     [Fact]
-    public async Task Of_many_senders_no_message_is_lost_and_each_ones_keep_their_order()
+    public async Task Concurrent_senders_lose_no_message_and_keep_their_order()
     {
         const int Senders = 4;
         const int Each = 50_000;

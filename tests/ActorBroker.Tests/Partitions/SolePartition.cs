@@ -13,7 +13,7 @@ namespace ActorBroker.Tests.Partitions;
 internal sealed class SolePartition : IAsyncDisposable
 {
     public static readonly TopicPartition Name = new("t", 0);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
     private readonly TemporaryFolder _folder = new();
     private readonly string[] _settings;
     private int _calls;
@@ -54,7 +54,7 @@ internal sealed class SolePartition : IAsyncDisposable
     }
 
     /// <summary>Deletes the topic and creates another with the same name.</summary>
-    public void Renew()
+    public void RecreateTopic()
     {
         Topic = Topic with { Id = Guid.NewGuid() };
         Publish(new PartitionImage(0, [new NodeId(1)], new NodeId(1), LeaderEpoch.None));
@@ -71,7 +71,7 @@ internal sealed class SolePartition : IAsyncDisposable
 
     public Append Append(byte[] batch) => new(new RequestId(Interlocked.Increment(ref _calls), 0), BatchLease.CopyOf(batch), Acks.All);
 
-    public Task<IReply> AppendAsync(byte[] batch) => Leader.Ask<IReply>(Append(batch), Patience);
+    public Task<IReply> AppendAsync(byte[] batch) => Leader.Ask<IReply>(Append(batch), TimeLimit);
 
     public async Task<long> StoreAsync(params string[] values) =>
         Assert.IsType<Appended>(await AppendAsync(KafkaRequests.Batch(values))).BaseOffset.Value;
@@ -81,11 +81,11 @@ internal sealed class SolePartition : IAsyncDisposable
         var values = new List<string>();
         var epochs = new List<int>();
         var earliest = Assert.IsType<OffsetFound>(
-            await Leader.Ask<IReply>(new FindOffset(default, OffsetQuestion.Earliest, 0, LeaderEpoch.None), Patience));
+            await Leader.Ask<IReply>(new FindOffset(default, OffsetQuestion.Earliest, 0, LeaderEpoch.None), TimeLimit));
         var from = earliest.Offset;
         while (true)
         {
-            var fetched = Assert.IsType<Fetched>(await Leader.Ask<IReply>(new Fetch(default, from, 1 << 20, 0, LeaderEpoch.None), Patience));
+            var fetched = Assert.IsType<Fetched>(await Leader.Ask<IReply>(new Fetch(default, from, 1 << 20, 0, LeaderEpoch.None), TimeLimit));
             if (fetched.Batches is null)
             {
                 return (values, epochs, fetched);
@@ -118,7 +118,7 @@ internal sealed class SolePartition : IAsyncDisposable
 
     private sealed class NoPeers : IReplicaPeers
     {
-        public void Send(ReplicaMail mail) => Assert.Fail("a sole replica has no peers");
+        public void Send(ReplicaEnvelope envelope) => Assert.Fail("a sole replica has no peers");
 
         public void Send(PeerHeartbeat heartbeat) => Assert.Fail("a sole replica has nobody to watch");
     }

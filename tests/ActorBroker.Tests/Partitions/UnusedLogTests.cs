@@ -12,10 +12,10 @@ public sealed class UnusedLogTests
     [Theory]
     [InlineData(OffsetQuestion.AtTimestamp)]
     [InlineData(OffsetQuestion.MaxTimestamp)]
-    public void A_search_by_time_finds_nothing_without_activation(OffsetQuestion question) =>
-        Assert.Equal(Offset.None, Assert.IsType<OffsetFound>(_log.Answer(new FindOffset(default, question, 0, LeaderEpoch.None))).Offset);
+    public void A_search_by_time_finds_nothing_without_activation(OffsetQuestion request) =>
+        Assert.Equal(Offset.None, Assert.IsType<OffsetFound>(_log.Respond(new FindOffset(default, request, 0, LeaderEpoch.None))).Offset);
 
     [Fact]
     public void Producers_are_listed_without_activation() =>
-        Assert.Empty(Assert.IsType<ProducersListed>(_log.Answer(new ListProducers(default))).Producers);
+        Assert.Empty(Assert.IsType<ProducersListed>(_log.Respond(new ListProducers(default))).Producers);
 }

@@ -17,7 +17,7 @@ public sealed class FormerStateFileTests
     private static string Path => System.IO.Path.Combine("data", "metadata", FormerStateFile.Name);
 
     [Fact]
-    public void A_whole_state_and_what_follows_it_count()
+    public void Full_state_and_later_events_are_applied()
     {
         Assert.Empty(Read([]));
         Assert.Equal([5L], Read(FormerStates.File(3, Event(4), Event(5))));
@@ -26,7 +26,7 @@ public sealed class FormerStateFileTests
     }
 
     [Fact]
-    public void A_last_write_that_was_torn_is_left_out_wherever_it_ends()
+    public void Torn_last_write_is_ignored_wherever_it_ends()
     {
         var first = FormerStates.File(0, Event(1));
         var whole = FormerStates.File(0, Event(1), Event(2));
@@ -46,7 +46,7 @@ public sealed class FormerStateFileTests
     [InlineData(HeaderBytes + 2, HeaderBytes)]      // a length that reaches beyond the file
     [InlineData(HeaderBytes + 3, HeaderBytes)]    // an invalid length
     [InlineData(HeaderBytes + 30, HeaderBytes)]     // an event
-    public void Damage_to_what_was_acknowledged_is_refused(int at, int position)
+    public void Corruption_of_acknowledged_state_is_rejected(int at, int position)
     {
         var bytes = FormerStates.File(0, Event(1), Event(2), Event(3));
         bytes[at] ^= 1;

@@ -12,7 +12,7 @@ public sealed class HardStatesTests
     private readonly MemoryDisk _disk = new();
 
     [Fact]
-    public void A_whole_state_takes_the_place_of_what_was_before_and_others_add_to_it()
+    public void Full_state_replaces_earlier_entries_and_events_add_to_it()
     {
         using (var states = Open(_disk, partitions: 2))
         {
@@ -29,7 +29,7 @@ public sealed class HardStatesTests
     }
 
     [Fact]
-    public void All_that_is_written_together_needs_one_flush()
+    public void Batched_writes_share_one_flush()
     {
         using var states = Open(_disk, partitions: 1000);
         states.Write([Event(0, 1)]);
@@ -40,7 +40,7 @@ public sealed class HardStatesTests
 
     /// <summary>Writes until the file is rewritten once more, crashing after each disk operation in turn, in every crash mode.</summary>
     [Fact]
-    public void What_was_written_is_there_after_a_crash_at_any_step()
+    public void Written_state_survives_a_crash_at_any_step()
     {
         foreach (var kind in Enum.GetValues<CrashKind>())
         {
@@ -88,7 +88,7 @@ public sealed class HardStatesTests
     }
 
     [Fact]
-    public void After_a_failure_the_next_write_makes_the_file_anew_and_nothing_is_lost()
+    public void Write_after_a_failure_rewrites_the_file_and_loses_nothing()
     {
         foreach (var operation in new[] { DiskOperation.Write, DiskOperation.Flush })
         {
@@ -108,7 +108,7 @@ public sealed class HardStatesTests
     }
 
     [Fact]
-    public void A_file_that_has_grown_is_made_anew_without_partitions_that_are_gone()
+    public void Grown_file_is_compacted_without_deleted_partitions()
     {
         using var states = Open(_disk, partitions: 3);
         states.Write([Event(0, 1), Event(1, 1, bytes: 100_000), Event(NodeStorage.MetadataId, 1)]);
@@ -151,7 +151,7 @@ public sealed class HardStatesTests
 
     /// <summary>Corrupts each byte of the atomically written part: only the partition that owns it fails.</summary>
     [Fact]
-    public void Damage_hurts_the_one_whose_state_was_there()
+    public void Corrupt_entry_fails_only_its_partition()
     {
         using (var states = Open(_disk, partitions: 5))
         {
@@ -182,7 +182,7 @@ public sealed class HardStatesTests
     }
 
     [Fact]
-    public void Damage_behind_which_others_were_written_hurts_those_who_may_have_been_there()
+    public void Corruption_before_later_writes_fails_the_partitions_that_it_may_affect()
     {
         var states = Open(_disk, partitions: 4);
         states.Write([Event(0, 1), Event(1, 1), Event(2, 1)]);
@@ -205,7 +205,7 @@ public sealed class HardStatesTests
     }
 
     [Fact]
-    public void What_an_earlier_version_left_counts_until_there_is_something_newer()
+    public void State_of_an_earlier_version_applies_until_a_newer_one_is_written()
     {
         using var states = Open(_disk, partitions: 2);
         for (var partition = 0; partition < 2; partition++)

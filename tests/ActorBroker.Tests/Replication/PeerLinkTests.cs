@@ -17,8 +17,8 @@ namespace ActorBroker.Tests.Replication;
 /// <summary>A link from node 1 to node 2, which an in-memory network simulates.</summary>
 public sealed class PeerLinkTests : TestKit
 {
-    private static readonly PeerPlace Nowhere = new("nowhere", 1);
-    private static readonly PeerPlace Node2 = new("node-2", 9092);
+    private static readonly PeerEndpoint Nowhere = new("nowhere", 1);
+    private static readonly PeerEndpoint Node2 = new("node-2", 9092);
     private readonly MemoryNetwork _network = new();
     private readonly TestProbe _controller;
     private readonly IActorRef _link;
@@ -47,7 +47,7 @@ public sealed class PeerLinkTests : TestKit
     }
 
     [Fact]
-    public async Task A_node_is_found_at_any_of_its_places()
+    public async Task Node_is_reached_at_any_of_its_addresses()
     {
         GiveTicket(Nowhere, Node2);
 
@@ -57,7 +57,7 @@ public sealed class PeerLinkTests : TestKit
     }
 
     [Fact]
-    public async Task A_node_that_was_started_again_is_asked_for_another_ticket()
+    public async Task New_ticket_is_requested_from_a_restarted_node()
     {
         GiveTicket(Node2);
         _link.Tell(new LeaveProgress(1, true));
@@ -92,7 +92,7 @@ public sealed class PeerLinkTests : TestKit
     }
 
     [Fact]
-    public async Task Nothing_is_sent_to_somebody_who_does_not_know_the_ticket()
+    public async Task Nothing_is_sent_to_a_peer_that_does_not_know_the_ticket()
     {
         _link.Tell(new PeerTicket(2, [Node2], new byte[PeerKey.Bytes]));
         _link.Tell(new LeaveProgress(1, true));
@@ -125,8 +125,8 @@ public sealed class PeerLinkTests : TestKit
     {
         await SendTogetherAfterAsync(LinkedNodes.Append(0, [1]), Acknowledgement(), LinkedNodes.Append(1, [2]));
 
-        await Eventually.TrueAsync(() => _network.Mails == 3);
-        Assert.Equal(2, _network.MailsOfLastRequest);
+        await Eventually.TrueAsync(() => _network.Envelopes == 3);
+        Assert.Equal(2, _network.EnvelopesOfLastRequest);
     }
 
     [Theory]
@@ -140,34 +140,34 @@ public sealed class PeerLinkTests : TestKit
             LinkedNodes.Append(0, new byte[firstBytes]), Acknowledgement(), LinkedNodes.Append(firstBytes, new byte[nextBytes]));
 
         await Eventually.TrueAsync(() => _network.Acknowledgements == 1);
-        Assert.Equal(1, _network.MailsOfLastRequest);
+        Assert.Equal(1, _network.EnvelopesOfLastRequest);
     }
 
     [Fact]
-    public async Task Records_for_a_node_that_cannot_be_reached_are_given_back()
+    public async Task Records_for_an_unreachable_node_are_released()
     {
         GiveTicket(Nowhere);
-        var mail = LinkedNodes.Append(0, [1]);
+        var envelope = LinkedNodes.Append(0, [1]);
 
-        _link.Tell(mail);
+        _link.Tell(envelope);
 
-        await Eventually.TrueAsync(() => IsDisposed(mail.Records!));
+        await Eventually.TrueAsync(() => IsDisposed(envelope.Records!));
     }
 
     [Fact]
-    public async Task A_node_that_could_not_be_reached_gets_records_again_when_it_is_back()
+    public async Task Unreachable_node_gets_records_again_when_it_returns()
     {
         GiveTicket(Nowhere);
-        var mail = LinkedNodes.Append(0, [1]);
-        _link.Tell(mail);
-        await Eventually.TrueAsync(() => IsDisposed(mail.Records!));
+        var envelope = LinkedNodes.Append(0, [1]);
+        _link.Tell(envelope);
+        await Eventually.TrueAsync(() => IsDisposed(envelope.Records!));
 
         GiveTicket(Node2);
 
         await Eventually.TrueAsync(() =>
         {
             _link.Tell(LinkedNodes.Append(0, [1]));
-            return _network.Mails > 0;
+            return _network.Envelopes > 0;
         });
     }
 
@@ -188,24 +188,24 @@ public sealed class PeerLinkTests : TestKit
     }
 
     [Fact]
-    public async Task Records_are_given_back_when_they_are_sent_and_when_the_link_ends()
+    public async Task Records_are_released_when_sent_and_when_the_link_stops()
     {
         GiveTicket(Node2);
         var sent = LinkedNodes.Append(0, new byte[2000]);
         _link.Tell(sent);
         await Eventually.TrueAsync(() => IsDisposed(sent.Records!));
         _network.TakesRecords = false;
-        ReplicaMail[] stuck = [.. Enumerable.Range(0, 3).Select(i => LinkedNodes.Append(i, new byte[2000]))];
-        foreach (var mail in stuck)
+        ReplicaEnvelope[] stuck = [.. Enumerable.Range(0, 3).Select(i => LinkedNodes.Append(i, new byte[2000]))];
+        foreach (var envelope in stuck)
         {
-            _link.Tell(mail);
+            _link.Tell(envelope);
         }
 
         Watch(_link);
         _link.Tell(PoisonPill.Instance);
         ExpectTerminated(_link);
 
-        await Eventually.TrueAsync(() => stuck.All(mail => IsDisposed(mail.Records!)));
+        await Eventually.TrueAsync(() => stuck.All(envelope => IsDisposed(envelope.Records!)));
     }
 
     private static bool IsDisposed(BatchLease lease)
@@ -220,17 +220,17 @@ public sealed class PeerLinkTests : TestKit
         }
     }
 
-    private static ReplicaMail Acknowledgement() =>
+    private static ReplicaEnvelope Acknowledgement() =>
         new(LinkedNodes.TopicId, 1, 0, new AppendResponse(new ReplicaId(1), new ReplicaId(2), 1, AppendOutcome.Matched, 0, 1, 1, 0), null);
 
     /// <summary>The link gets the later messages while it is sending the first, so it batches them in one turn.</summary>
-    private Task SendTogetherAfterAsync(ReplicaMail first, params ReplicaMail[] later)
+    private Task SendTogetherAfterAsync(ReplicaEnvelope first, params ReplicaEnvelope[] later)
     {
         var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _network.WithholdsAnswers = true;    // a response would send the records before the turn ends
-        _network.OnFirstMail = () =>
+        _network.WithholdsResponses = true;    // a response would send the records before the turn ends
+        _network.OnFirstEnvelope = () =>
         {
-            Array.ForEach(later, mail => _link.Tell(mail, ActorRefs.NoSender));
+            Array.ForEach(later, envelope => _link.Tell(envelope, ActorRefs.NoSender));
             told.SetResult();
         };
         GiveTicket(Node2);
@@ -238,7 +238,7 @@ public sealed class PeerLinkTests : TestKit
         return told.Task.WaitAsync(TimeSpan.FromSeconds(30));
     }
 
-    private void GiveTicket(params PeerPlace[] places) => _link.Tell(new PeerTicket(2, [.. places], _network.Key.TicketFor(1)));
+    private void GiveTicket(params PeerEndpoint[] places) => _link.Tell(new PeerTicket(2, [.. places], _network.Key.TicketFor(1)));
 
     /// <summary>Node 2 and its listener. The test reads while the link's tasks write, so shared values are replaced as a whole.</summary>
     private sealed class MemoryNetwork : IPeerNetwork
@@ -246,14 +246,14 @@ public sealed class PeerLinkTests : TestKit
         private volatile int[] _received = [];
         private volatile PeerKey _key = new([1, .. new byte[PeerKey.Bytes - 1]]);
         private volatile int _proofs;
-        private volatile int _mails;
+        private volatile int _envelopes;
         private volatile int _acknowledgements;
         private volatile long[] _heartbeats = [];
 
         /// <summary>False: a send with records never completes.</summary>
         public bool TakesRecords { get; set; } = true;
 
-        public bool WithholdsAnswers { get; set; }
+        public bool WithholdsResponses { get; set; }
 
         public int[] Received => _received;
 
@@ -261,29 +261,29 @@ public sealed class PeerLinkTests : TestKit
 
         public int Proofs => _proofs;
 
-        public int Mails => _mails;
+        public int Envelopes => _envelopes;
 
         public int Acknowledgements => _acknowledgements;
 
-        /// <summary>Set before <see cref="Mails"/> and <see cref="Acknowledgements"/> change.</summary>
-        public int MailsOfLastRequest { get; private set; }
+        /// <summary>Set before <see cref="Envelopes"/> and <see cref="Acknowledgements"/> change.</summary>
+        public int EnvelopesOfLastRequest { get; private set; }
 
         /// <summary>Called once, in the link's turn.</summary>
-        public Action? OnFirstMail { get; set; }
+        public Action? OnFirstEnvelope { get; set; }
 
         public long[] Heartbeats => _heartbeats;
 
         public void Restart() => _key = new PeerKey([2, .. new byte[PeerKey.Bytes - 1]]);
 
-        public Task<IPeerConnection> ConnectAsync(PeerPlace place, CancellationToken end) =>
+        public Task<IPeerConnection> ConnectAsync(PeerEndpoint place, CancellationToken end) =>
             place == Node2 ? Task.FromResult<IPeerConnection>(new Connection(this, _key)) : Task.FromException<IPeerConnection>(new IOException("nobody is there"));
 
         private sealed class Connection(MemoryNetwork network, PeerKey key) : IPeerConnection
         {
             private readonly ControllerSerializer _serializer = new(null!) { IsForLinks = true };
-            private readonly PeerGate _gate = new(2, key);
+            private readonly PeerAuthenticator _gate = new(2, key);
 
-            private readonly Channel<byte[]> _answers = Channel.CreateUnbounded<byte[]>();
+            private readonly Channel<byte[]> _responses = Channel.CreateUnbounded<byte[]>();
             private readonly TaskCompletionSource _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
             public long BytesTaken => 0;
@@ -295,10 +295,10 @@ public sealed class PeerLinkTests : TestKit
                     return Task.FromException(new IOException("the node has ended"));
                 }
 
-                if (_gate.Peer is not null && network.OnFirstMail is { } onFirstMail)
+                if (_gate.Peer is not null && network.OnFirstEnvelope is { } onFirstEnvelope)
                 {
-                    network.OnFirstMail = null;
-                    onFirstMail();
+                    network.OnFirstEnvelope = null;
+                    onFirstEnvelope();
                 }
 
                 if (!network.TakesRecords && frame.Any(segment => segment.Length >= 2000))
@@ -307,59 +307,59 @@ public sealed class PeerLinkTests : TestKit
                 }
 
                 byte[] bytes = [.. frame.SelectMany(segment => segment.ToArray())];
-                if (Answer(bytes.AsMemory(FrameReader.LengthBytes)) is { } answer)
+                if (Respond(bytes.AsMemory(FrameReader.LengthBytes)) is { } response)
                 {
-                    _answers.Writer.TryWrite(answer);
+                    _responses.Writer.TryWrite(response);
                 }
 
                 return Task.CompletedTask;
             }
 
             public async Task<byte[]> ReceiveAsync() =>
-                await _answers.Reader.WaitToReadAsync() && _answers.Reader.TryRead(out var answer) ? answer : throw new IOException("the connection is closed");
+                await _responses.Reader.WaitToReadAsync() && _responses.Reader.TryRead(out var response) ? response : throw new IOException("the connection is closed");
 
             public void Dispose()
             {
-                _answers.Writer.TryComplete();
+                _responses.Writer.TryComplete();
                 _end.TrySetException(new IOException("the connection is closed"));
             }
 
-            private byte[]? Answer(ReadOnlyMemory<byte> frame)
+            private byte[]? Respond(ReadOnlyMemory<byte> frame)
             {
                 var reader = new WireReader(frame);
                 Assert.True(RequestHeader.TryRead(ref reader, out var header));
-                IResponse? answer = RequestDecoder.Decode(header, ref reader) switch
+                IResponse? response = RequestDecoder.Decode(header, ref reader) switch
                 {
-                    PeerHelloRequest hello => _gate.Hear(hello, out _)!,
+                    PeerHelloRequest hello => _gate.OnHello(hello, out _)!,
                     PeerProofRequest proof => LetIn(proof),
                     PeerMessagesRequest messages => Take(messages),
                     _ => throw new IOException("not a peer's request"),
                 };
-                if (answer is null)
+                if (response is null)
                 {
                     return null;
                 }
 
                 using var writer = new WireWriter();
-                ResponseEncoder.Encode(writer, header.Key, header.Version, header.CorrelationId, answer);
+                ResponseEncoder.Encode(writer, header.Key, header.Version, header.CorrelationId, response);
                 return writer.ToArray()[FrameReader.LengthBytes..];
             }
 
             private PeerProofResponse LetIn(PeerProofRequest proof)
             {
                 network._proofs++;
-                return _gate.LetIn(proof) ? new PeerProofResponse() : throw new IOException("refused");
+                return _gate.TryAuthenticate(proof) ? new PeerProofResponse() : throw new IOException("refused");
             }
 
             private PeerMessagesResponse? Take(PeerMessagesRequest messages)
             {
                 Assert.Equal(1, _gate.Peer);
-                network.MailsOfLastRequest = messages.Mails.Count;
-                network._mails += messages.Mails.Count;
-                network._acknowledgements += messages.Mails.Count(mail => mail.Records is null);
+                network.EnvelopesOfLastRequest = messages.Mails.Count;
+                network._envelopes += messages.Mails.Count;
+                network._acknowledgements += messages.Mails.Count(envelope => envelope.Records is null);
                 network._heartbeats = messages.SenderNumber == 0 ? network._heartbeats : [.. network._heartbeats, messages.SenderNumber];
                 network._received = [.. network._received, .. messages.Messages.Select(letter => ((LeaveProgress)_serializer.FromBinary(letter.Body.ToArray(), letter.Kind)).PartitionsAlone)];
-                return messages.NeedsNoAnswer || network.WithholdsAnswers ? null : new PeerMessagesResponse();
+                return messages.NeedsNoAnswer || network.WithholdsResponses ? null : new PeerMessagesResponse();
             }
         }
     }

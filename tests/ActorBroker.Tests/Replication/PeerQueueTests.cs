@@ -13,7 +13,7 @@ public sealed class PeerQueueTests
     public PeerQueueTests() => _queue = new PeerQueue<int>(_clock, _dropped.Add);
 
     [Fact]
-    public void What_does_not_fit_is_dropped_at_once()
+    public void Item_beyond_the_limit_is_dropped_immediately()
     {
         _queue.Add(1, 40 * MiB);
         _queue.Add(2, 30 * MiB);
@@ -24,7 +24,7 @@ public sealed class PeerQueueTests
     }
 
     [Fact]
-    public void A_single_thing_may_be_larger_than_the_limit()
+    public void Single_item_may_exceed_the_limit()
     {
         _queue.Add(1, 100 * MiB);
 
@@ -33,7 +33,7 @@ public sealed class PeerQueueTests
     }
 
     [Fact]
-    public void What_has_waited_for_too_long_is_dropped()
+    public void Expired_item_is_dropped()
     {
         _queue.Add(1, 10);
         _clock.Advance(TimeSpan.FromSeconds(3));

@@ -9,7 +9,7 @@ public sealed class ReplicatedLogTests : IDisposable
     private readonly LogGroup _group = new(voters: 3);
 
     [Fact]
-    public void Batches_of_many_records_are_the_same_everywhere_and_committed_up_to_the_high_watermark()
+    public void Multi_record_batches_are_identical_on_all_replicas_and_committed_up_to_the_high_watermark()
     {
         _group.Elect(1);
 
@@ -38,7 +38,7 @@ public sealed class ReplicatedLogTests : IDisposable
     }
 
     [Fact]
-    public void Without_a_majority_nothing_is_committed_and_later_it_is_cut_off()
+    public void Records_without_a_majority_are_not_committed_and_later_truncated()
     {
         _group.Elect(1);
         _group[1].Propose(3);
@@ -61,7 +61,7 @@ public sealed class ReplicatedLogTests : IDisposable
     }
 
     [Fact]
-    public void A_leader_that_hands_over_leaves_no_gap_in_the_offsets_of_users()
+    public void Leadership_transfer_leaves_no_offset_gap()
     {
         _group.Elect(1);
         _group[1].Propose(3);
@@ -73,7 +73,7 @@ public sealed class ReplicatedLogTests : IDisposable
     }
 
     [Fact]
-    public void A_newcomer_begins_where_the_leaders_log_begins_and_gets_a_vote()
+    public void New_replica_starts_at_the_leader_log_start_and_becomes_a_voter()
     {
         _group.Elect(1);
         _group[1].Propose(3);
@@ -93,7 +93,7 @@ public sealed class ReplicatedLogTests : IDisposable
     }
 
     [Fact]
-    public void What_is_left_of_a_batch_is_on_the_disk_before_its_first_records_are_deleted()
+    public void Rest_of_a_batch_is_flushed_before_its_first_records_are_deleted()
     {
         _group.Replicas.ForEach(replica => replica.Log.CountsOnlyFlushed = false);
         _group.Elect(1);
@@ -106,7 +106,7 @@ public sealed class ReplicatedLogTests : IDisposable
     }
 
     [Fact]
-    public void Batches_that_are_damaged_on_their_way_are_not_taken_and_come_again()
+    public void Batches_corrupted_in_transit_are_rejected_and_resent()
     {
         _group.Elect(1);
         var damaged = 0;
@@ -130,7 +130,7 @@ public sealed class ReplicatedLogTests : IDisposable
     }
 
     [Fact]
-    public void Batches_of_another_epoch_place_or_content_are_refused()
+    public void Batches_with_a_wrong_epoch_offset_or_content_are_rejected()
     {
         _group.Elect(1);
         _group[1].Propose(3);

@@ -10,7 +10,7 @@ namespace ActorBroker.Tests.Replication;
 /// <summary>Persistent actors on the broker's journal, as partitions use it.</summary>
 public sealed class StateJournalTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(5);
     private readonly MemoryDisk _disk = new();
     private readonly ActorSystem _system;
 
@@ -20,25 +20,25 @@ public sealed class StateJournalTests : IDisposable
         NodeStorage.Register(_system, new NodeStorage(_disk, "data", TimeProvider.System));
     }
 
-    public void Dispose() => _system.Terminate().Wait(Patience);
+    public void Dispose() => _system.Terminate().Wait(TimeLimit);
 
     /// <summary>The load that a lost node puts on the other two. A disk that flushes in 5 ms allows 200 flushes a second.</summary>
     [Fact]
-    public async Task Thousands_that_vote_while_the_disk_is_busy_wait_for_a_few_flushes()
+    public async Task Thousands_of_concurrent_votes_share_a_few_flushes()
     {
         const int Count = 3333;
         var voters = await StartAsync(Count);
-        await voters[0].Ask<int>(1, Patience);
+        await voters[0].Ask<int>(1, TimeLimit);
         using var isFree = new ManualResetEventSlim();
         var flushes = 0;
         _disk.Flushing = _ =>
         {
             Interlocked.Increment(ref flushes);
-            isFree.Wait(Patience);
+            isFree.Wait(TimeLimit);
         };
 
-        var votes = voters.Select(voter => voter.Ask<int>(2, Patience)).ToArray();
-        await Task.WhenAll(voters.Select(voter => voter.Ask<ActorIdentity>(new Identify(0), Patience)));    // the response follows the vote
+        var votes = voters.Select(voter => voter.Ask<int>(2, TimeLimit)).ToArray();
+        await Task.WhenAll(voters.Select(voter => voter.Ask<ActorIdentity>(new Identify(0), TimeLimit)));    // the response follows the vote
         Assert.DoesNotContain(votes, vote => vote.IsCompleted);
         isFree.Set();
         await Task.WhenAll(votes);
@@ -47,29 +47,29 @@ public sealed class StateJournalTests : IDisposable
     }
 
     [Fact]
-    public async Task A_disk_that_fails_some_does_not_cut_off_the_others()
+    public async Task Disk_failures_for_some_partitions_do_not_block_the_others()
     {
         const int Failures = 30;    // more than Akka's circuit breaker tolerates
         var voters = await StartAsync(Failures + 2);
-        await voters[^1].Ask<int>(1, Patience);
+        await voters[^1].Ask<int>(1, TimeLimit);
         for (var i = 0; i < Failures; i++)
         {
             _disk.Fail(DiskOperation.Flush, HardStates.FileName);
             voters[i].Tell(2);
-            await voters[i].WatchAsync().WaitAsync(Patience);
+            await voters[i].WatchAsync().WaitAsync(TimeLimit);
         }
 
-        Assert.Equal(2, await voters[^2].Ask<int>(2, Patience));
-        Assert.Equal(2, await voters[^1].Ask<int>(2, Patience));
+        Assert.Equal(2, await voters[^2].Ask<int>(2, TimeLimit));
+        Assert.Equal(2, await voters[^1].Ask<int>(2, TimeLimit));
         var again = await StartAsync(Failures + 1);
-        Assert.Equal(0, await again[0].Ask<int>("term", Patience));
-        Assert.Equal(2, await again[^1].Ask<int>("term", Patience));
+        Assert.Equal(0, await again[0].Ask<int>("term", TimeLimit));
+        Assert.Equal(2, await again[^1].Ask<int>("term", TimeLimit));
     }
 
     private async Task<IActorRef[]> StartAsync(int count)
     {
         IActorRef[] voters = [.. Enumerable.Range(0, count).Select(number => _system.ActorOf(Props.Create(() => new Voter(number))))];
-        await Task.WhenAll(voters.Select(voter => voter.Ask<int>("term", Patience)));
+        await Task.WhenAll(voters.Select(voter => voter.Ask<int>("term", TimeLimit)));
         return voters;
     }
 

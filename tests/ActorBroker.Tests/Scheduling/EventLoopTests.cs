@@ -10,7 +10,7 @@ namespace ActorBroker.Tests.Scheduling;
 [Trait(Tier.Name, Tier.Integration)]
 public sealed class EventLoopTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
     private static readonly EventLoopGroup Loops = EventLoopGroup.TryStart(loops: 1)!;
 
     private readonly List<IDisposable> _owned = [];
@@ -50,7 +50,7 @@ public sealed class EventLoopTests : IDisposable
 
         server.Dispose();
 
-        await wait.WaitAsync(Patience);
+        await wait.WaitAsync(TimeLimit);
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class EventLoopTests : IDisposable
         var (client, server) = Connect();
         var (otherClient, otherServer) = Connect();
         var (release, queuedRan) = (Signal(), Signal());
-        using var deadline = new CancellationTokenSource(Patience);
+        using var deadline = new CancellationTokenSource(TimeLimit);
         try
         {
             // The loop takes mailboxes only under load.
@@ -83,7 +83,7 @@ public sealed class EventLoopTests : IDisposable
 
             await otherClient.SendAsync(new byte[3]);
             Assert.Equal(3, await ReadAsync(otherServer, new byte[100]));
-            Assert.True(await queuedRan.Task.WaitAsync(Patience));
+            Assert.True(await queuedRan.Task.WaitAsync(TimeLimit));
         }
         finally
         {
@@ -101,7 +101,7 @@ public sealed class EventLoopTests : IDisposable
     {
         var readable = Signal();    // keeps the test's own code off the loop
         OnReadable(connection.WaitAsync(), () => readable.SetResult(true));
-        await readable.Task.WaitAsync(Patience);
+        await readable.Task.WaitAsync(TimeLimit);
         return connection.Receive(buffer);
     }
 

@@ -21,16 +21,16 @@ public sealed class AkkaPortTests
     };
 
     [Theory, MemberData(nameof(Harmful))]
-    public async Task What_makes_types_by_name_or_stops_actors_is_read_by_an_ordinary_system_and_refused_by_a_node(string name)
+    public async Task Node_rejects_type_loading_and_actor_stopping_messages_that_a_default_system_accepts(string name)
     {
         await using var node = await BrokerNode.StartAsync();
-        using var stranger = NewSystem();
+        using var untrusted = NewSystem();
         var message = Messages[name];
-        var serializer = stranger.Serialization.FindSerializerFor(message);
+        var serializer = untrusted.Serialization.FindSerializerFor(message);
         var manifest = Akka.Serialization.Serialization.ManifestFor(serializer, message);
-        var bytes = Akka.Serialization.Serialization.WithTransport((ExtendedActorSystem)stranger, () => serializer.ToBinary(message));
+        var bytes = Akka.Serialization.Serialization.WithTransport((ExtendedActorSystem)untrusted, () => serializer.ToBinary(message));
 
-        Assert.IsType(message.GetType(), stranger.Serialization.Deserialize(bytes, serializer.Identifier, manifest));
+        Assert.IsType(message.GetType(), untrusted.Serialization.Deserialize(bytes, serializer.Identifier, manifest));
         var refused = Assert.Throws<SerializationException>(() => node.System.Serialization.Deserialize(bytes, serializer.Identifier, manifest));
         Assert.Contains("refused", refused.Message, StringComparison.Ordinal);
     }
@@ -47,24 +47,24 @@ public sealed class AkkaPortTests
     }
 
     [Fact]
-    public async Task A_node_goes_on_whatever_a_stranger_sends_to_its_actors()
+    public async Task Node_survives_any_untrusted_message_to_its_actors()
     {
         await using var node = await BrokerNode.StartAsync();
-        using var stranger = NewSystem();
+        using var untrusted = NewSystem();
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("t");
         var messages = Messages.Values.Where(message => message is not ISystemMessage).ToArray();    // their first use creates a Trap
         var made = Trap.Made;
         string[] paths = ["/user/broker/controller", "/user/broker/partitions", "/user/broker", "/user"];
-        var actors = paths.Select(path => (IInternalActorRef)((ExtendedActorSystem)stranger).Provider.ResolveActorRef(node.AkkaAddress + path)).ToArray();
+        var actors = paths.Select(path => (IInternalActorRef)((ExtendedActorSystem)untrusted).Provider.ResolveActorRef(node.AkkaAddress + path)).ToArray();
         foreach (var message in messages)
         {
             Array.ForEach(actors, actor => actor.Tell(message, ActorRefs.NoSender));
-            Array.ForEach(paths, path => stranger.ActorSelection(node.AkkaAddress + path).Tell(message));
+            Array.ForEach(paths, path => untrusted.ActorSelection(node.AkkaAddress + path).Tell(message));
         }
 
         // Messages between two systems are ordered, so all earlier ones have been handled.
-        await stranger.ActorSelection(node.AkkaAddress + "/user/broker").Ask<ActorIdentity>(new Identify(0), TimeSpan.FromSeconds(30));
+        await untrusted.ActorSelection(node.AkkaAddress + "/user/broker").Ask<ActorIdentity>(new Identify(0), TimeSpan.FromSeconds(30));
         Assert.Equal(made, Trap.Made);
 
         // Rejecting these closes only the sender's connection.

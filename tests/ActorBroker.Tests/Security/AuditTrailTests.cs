@@ -9,7 +9,7 @@ public sealed class AuditTrailTests
     private const string Proxy = "10.0.0.1";
 
     private readonly FakeTimeProvider _clock = new();
-    private readonly Letterbox _writer = new();
+    private readonly RecordingActorRef _writer = new();
     private readonly AuditTrail _trail;
 
     public AuditTrailTests() => _trail = new AuditTrail(_writer, node: 1, _clock);
@@ -21,7 +21,7 @@ public sealed class AuditTrailTests
     [InlineData("ANONYMOUS", "Connect")]
     [InlineData("ANONYMOUS", "Metadata")]
     [InlineData("mallory", "Metadata")]
-    public void What_a_user_is_refused_does_not_hide_behind_the_refusals_of_others(string name, string action)
+    public void Denials_of_one_user_are_not_suppressed_by_those_of_others(string name, string action)
     {
         for (var i = 0; i < 5000; i++) _trail.Add(name, $"10.0.0.{i % 20}", null, action, "", "no");
 
@@ -31,12 +31,12 @@ public sealed class AuditTrailTests
     }
 
     [Fact]
-    public void A_login_that_comes_with_each_request_is_taken_down_once_a_minute_for_each_address()
+    public void Per_request_authentication_is_audited_once_a_minute_per_address()
     {
-        for (var i = 0; i < 100; i++) _trail.AddRepeatedLogin("eve", $"10.0.0.{i % 2}", "http", "Basic");
+        for (var i = 0; i < 100; i++) _trail.AddRepeatedAuthentication("eve", $"10.0.0.{i % 2}", "http", "Basic");
         _clock.Advance(TimeSpan.FromMinutes(1));
 
-        _trail.AddRepeatedLogin("eve", Proxy, "http", "Basic");
+        _trail.AddRepeatedAuthentication("eve", Proxy, "http", "Basic");
 
         Assert.Equal((3, "Login", 0), (_writer.Messages.Count, Last.Action, Last.Missing));
     }
@@ -44,7 +44,7 @@ public sealed class AuditTrailTests
     [Theory]
     [InlineData("Login")]
     [InlineData("DeleteTopics")]
-    public void Refusals_above_the_limit_are_counted_in_the_next_one_that_is_taken_down(string action)
+    public void Suppressed_denials_are_counted_in_the_next_audit_record(string action)
     {
         for (var i = 0; i < 250; i++) _trail.Add("eve", Proxy, null, action, "", "no");
         _clock.Advance(TimeSpan.FromMinutes(1));

@@ -12,7 +12,7 @@ public sealed class CertificateNamesTests
     [InlineData("CN=alice, O=Example", "alice", "CN=alice,O=Example")]
     [InlineData("O=\"x,CN=admin\"", null, "O=x\\,CN\\=admin")]    // an O that looks like a CN is not a CN
     [InlineData("CN=alice, CN=admin", null, "CN=alice,CN=admin")]
-    public void A_name_is_what_is_encoded_not_what_it_looks_like(string subject, string? commonName, string whole)
+    public void Name_is_parsed_from_its_encoding_and_not_its_text(string subject, string? commonName, string whole)
     {
         using var certificate = Make(new X500DistinguishedName(subject));
 
@@ -28,7 +28,7 @@ public sealed class CertificateNamesTests
     [InlineData("RULE:.*CN=([^,]+).*/$1/", "O=\"x,CN=admin\"", null)]
     [InlineData("RULE:CN=guest//, DEFAULT", "CN=guest", null)]
     [InlineData("RULE:CN=(a|aa|a+)+b/$1/", "CN=aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab!", null)]    // would take years with backtracking
-    public void The_first_rule_that_fits_a_whole_name_makes_the_user(string rules, string subject, string? user)
+    public void First_rule_that_matches_the_whole_name_gives_the_user(string rules, string subject, string? user)
     {
         using var certificate = Make(new X500DistinguishedName(subject));
 
@@ -37,7 +37,7 @@ public sealed class CertificateNamesTests
 
     /// <summary>X.501 lets one part of a name have several elements.</summary>
     [Fact]
-    public void Elements_that_stand_together_are_taken_apart()
+    public void Multi_valued_name_parts_are_split()
     {
         var name = new AsnWriter(AsnEncodingRules.DER);
         using (name.PushSequence())
@@ -59,7 +59,7 @@ public sealed class CertificateNamesTests
     }
 
     [Fact]
-    public void A_dns_name_counts_when_it_is_the_only_one()
+    public void DNS_name_is_used_only_if_it_is_the_only_one()
     {
         using var one = Make(new X500DistinguishedName("CN=x"), "orders.example.com");
         using var two = Make(new X500DistinguishedName("CN=x"), "orders.example.com", "admin.example.com");

@@ -16,12 +16,12 @@ public sealed class ScramTests
 
     /// <summary>The example of RFC 7677, 3.</summary>
     [Fact]
-    public async Task The_exchange_of_the_standard_is_spoken_to_the_letter()
+    public async Task Exchange_matches_the_RFC_example()
     {
-        var login = Begin();
+        var authentication = Begin();
 
-        Assert.Equal("r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096", Text(await HearAsync(login, First)));
-        var last = await HearAsync(login, Final);
+        Assert.Equal("r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096", Text(await StepAsync(authentication, First)));
+        var last = await StepAsync(authentication, Final);
 
         Assert.Equal(("v=6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4=", "user", null), (Text(last), last.User, last.Refusal));
     }
@@ -34,8 +34,8 @@ public sealed class ScramTests
     [InlineData("n,a=admin,n=user,r=x", "authorization ID differs")]
     [InlineData("n,,n=user,r=x,tokenauth=true", "extensions")]
     [InlineData("", "first message")]
-    public async Task A_first_message_that_is_wrong_ends_the_login(string message, string why) =>
-        Assert.Contains(why, (await HearAsync(Begin(), message)).Refusal, StringComparison.Ordinal);
+    public async Task Invalid_first_message_fails_authentication(string message, string why) =>
+        Assert.Contains(why, (await StepAsync(Begin(), message)).Refusal, StringComparison.Ordinal);
 
     /// <summary>Nonces and channel binding are verified, so a replayed exchange fails, as does one with the server's part changed.</summary>
     [Theory]
@@ -44,12 +44,12 @@ public sealed class ScramTests
     [InlineData("p=dHzb", "p=dHzc")]
     [InlineData("AndVQ=", "AndVQ=,x=y")]
     [InlineData("p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=", "p=")]
-    public async Task A_final_message_that_does_not_fit_lets_nobody_in(string part, string changed)
+    public async Task Mismatched_final_message_fails_authentication(string part, string changed)
     {
-        var login = Begin();
-        await HearAsync(login, First);
+        var authentication = Begin();
+        await StepAsync(authentication, First);
 
-        var last = await HearAsync(login, Final.Replace(part, changed, StringComparison.Ordinal));
+        var last = await StepAsync(authentication, Final.Replace(part, changed, StringComparison.Ordinal));
 
         Assert.NotNull(last.Refusal);
         Assert.Null(last.User);
@@ -57,32 +57,32 @@ public sealed class ScramTests
 
     /// <summary>librdkafka up to 2.6 repeats its nonce.</summary>
     [Fact]
-    public async Task A_client_may_say_its_nonce_twice()
+    public async Task Client_may_repeat_its_nonce()
     {
-        var login = Begin();
-        var answer = Text(await HearAsync(login, "n,,n=user,r=abc"));
+        var authentication = Begin();
+        var response = Text(await StepAsync(authentication, "n,,n=user,r=abc"));
         var final = $"c=biws,r=abcabc{ServersNonce}";
-        var said = Encoding.UTF8.GetBytes($"n=user,r=abc,{answer},{final}");
+        var said = Encoding.UTF8.GetBytes($"n=user,r=abc,{response},{final}");
         var key = Scram.ClientKey(ScramMechanism.Sha256, Scram.SaltedPassword(ScramMechanism.Sha256, "pencil", Known.Salt, Known.Iterations));
 
-        var last = await HearAsync(login, $"{final},p={Convert.ToBase64String(Scram.Combine(ScramMechanism.Sha256, key, Known.StoredKey, said))}");
+        var last = await StepAsync(authentication, $"{final},p={Convert.ToBase64String(Scram.Combine(ScramMechanism.Sha256, key, Known.StoredKey, said))}");
 
         Assert.Equal("user", last.User);
     }
 
     /// <summary>Prevents user enumeration: an unknown user gets the same challenge each time.</summary>
     [Fact]
-    public async Task A_user_that_there_is_not_looks_like_one_that_there_is()
+    public async Task Unknown_user_is_indistinguishable_from_an_existing_one()
     {
-        var first = Text(await HearAsync(Begin(), "n,,n=nobody,r=x"));
-        var again = Text(await HearAsync(Begin(), "n,,n=nobody,r=x"));
-        var login = Begin();
-        await HearAsync(login, "n,,n=nobody,r=x");
+        var first = Text(await StepAsync(Begin(), "n,,n=nobody,r=x"));
+        var again = Text(await StepAsync(Begin(), "n,,n=nobody,r=x"));
+        var authentication = Begin();
+        await StepAsync(authentication, "n,,n=nobody,r=x");
 
         Assert.Matches(@"^r=x.+,s=[\w+/=]{24},i=4096$", first);
         Assert.Equal(first, again);
         Assert.NotEqual(Users().Find("nobody", ScramMechanism.Sha256).Salt, Users().Find("nobody", ScramMechanism.Sha512).Salt);
-        Assert.Equal("wrong user or password", (await HearAsync(login, $"c=biws,r=x{ServersNonce},p={Convert.ToBase64String(new byte[32])}")).Refusal);
+        Assert.Equal("wrong user or password", (await StepAsync(authentication, $"c=biws,r=x{ServersNonce},p={Convert.ToBase64String(new byte[32])}")).Refusal);
     }
 
     [Theory]
@@ -93,9 +93,9 @@ public sealed class ScramTests
     [InlineData("admin\0user\0pencil", "its authorization ID differs from the authenticated user")]
     [InlineData("user pencil", "its message is not valid PLAIN")]
     [InlineData("\0\0", "its message is not valid PLAIN")]
-    public async Task A_password_in_plain_text_is_held_against_what_is_kept(string message, string? refusal)
+    public async Task Plain_password_is_verified_against_the_stored_credential(string message, string? refusal)
     {
-        var step = await HearAsync(new PlainLogin(Users()), message);
+        var step = await StepAsync(new PlainSaslServer(Users()), message);
 
         Assert.Equal(refusal, step.Refusal);
         Assert.Equal(refusal is null ? "user" : null, step.User);
@@ -104,7 +104,7 @@ public sealed class ScramTests
     [Theory]
     [InlineData(ScramMechanism.Sha256)]
     [InlineData(ScramMechanism.Sha512)]
-    public void What_is_kept_of_a_password_is_read_again(ScramMechanism mechanism)
+    public void Stored_credential_round_trips(ScramMechanism mechanism)
     {
         var kept = Scram.Keep(mechanism, "pässword", [1, 2, 3, 4]);
 
@@ -117,9 +117,9 @@ public sealed class ScramTests
 
     private static UserDirectory Users() => new(user => user == "user" ? [Known] : [], new byte[32]);
 
-    private static ScramLogin Begin() => new(ScramMechanism.Sha256, Users(), ServersNonce);
+    private static ScramSaslServer Begin() => new(ScramMechanism.Sha256, Users(), ServersNonce);
 
-    private static async Task<LoginStep> HearAsync(ILogin login, string message) => await login.HearAsync(Encoding.UTF8.GetBytes(message));
+    private static async Task<SaslStep> StepAsync(ISaslServer authentication, string message) => await authentication.EvaluateAsync(Encoding.UTF8.GetBytes(message));
 
-    private static string Text(LoginStep step) => Encoding.UTF8.GetString(step.Answer);
+    private static string Text(SaslStep step) => Encoding.UTF8.GetString(step.Response);
 }

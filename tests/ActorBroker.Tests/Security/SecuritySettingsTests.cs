@@ -26,7 +26,7 @@ public sealed class SecuritySettingsTests
     [InlineData("broker.security.super-users", "broker.security.super-users=root")]
     [InlineData("broker.security.certificate-user-rules", "broker.security.certificate-user-rules=DEFAULT, RULE:a/b")]
     [InlineData("broker.security.certificate-user-rules", @"broker.security.certificate-user-rules=RULE:(a+)\1/$1/")]
-    public void What_is_missing_or_wrong_is_named(string key, params string[] settings)
+    public void Missing_or_invalid_setting_is_reported(string key, params string[] settings)
     {
         var refused = Assert.Throws<SettingsException>(() => BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions { Set = settings })));
 
@@ -42,18 +42,18 @@ public sealed class SecuritySettingsTests
     [InlineData("without authentication", "broker.http.host=0.0.0.0", "broker.http.port=0")]
     [InlineData("broker.http.tls", "broker.http.host=0.0.0.0", "broker.http.port=0", Administrator, "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext")]
     [InlineData("can join the cluster", "akka.remote.dot-netty.tcp.hostname=0.0.0.0", Administrator, "broker.security.authorization=on", "broker.kafka.protocol=sasl_plaintext")]
-    public void What_is_left_open_is_said_in_one_line(string? said, params string[] settings)
+    public void Unsecured_access_is_reported_in_one_line(string? said, params string[] settings)
     {
         var config = NodeConfig.Build(new BrokerNodeOptions { Set = settings });
 
-        var lines = NodeSecurity.Openings(BrokerSettings.Read(config), config);
+        var lines = NodeSecurity.SecurityWarnings(BrokerSettings.Read(config), config);
 
         if (said is null) Assert.Empty(lines);
         else Assert.Contains(said, Assert.Single(lines), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_certificate_that_cannot_be_read_is_named()
+    public async Task Unreadable_certificate_is_reported_by_name()
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { Set = ["broker.kafka.protocol=ssl", $"broker.security.certificate={folder.Path}/none.crt", $"broker.security.certificate-key={folder.Path}/none.key"] };

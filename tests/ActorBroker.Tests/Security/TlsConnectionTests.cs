@@ -14,7 +14,7 @@ namespace ActorBroker.Tests.Security;
 /// <summary>A node's end of a connection with TLS.</summary>
 public sealed class TlsConnectionTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(60);
     private static readonly EventLoopGroup? Loops = EventLoopGroup.TryStart(loops: 1);
 
     private readonly TemporaryFolder _folder = new();
@@ -36,7 +36,7 @@ public sealed class TlsConnectionTests : IDisposable
     [InlineData(nameof(SslProtocols.Tls12), false)]
     [InlineData(nameof(SslProtocols.Tls13), false)]
     [InlineData(nameof(SslProtocols.Tls13), true)]
-    public async Task Bytes_arrive_whole_both_ways_and_small_answers_are_not_held_back(string version, bool usesLoop)
+    public async Task Bytes_arrive_intact_both_ways_and_small_responses_are_not_delayed(string version, bool usesLoop)
     {
         using var tcp = new TcpClient();
         await tcp.ConnectAsync((IPEndPoint)_listener.LocalEndpoint);
@@ -68,7 +68,7 @@ public sealed class TlsConnectionTests : IDisposable
     [InlineData("", null)]    // a load balancer's port check
     [InlineData("160301", null)]    // a client has found another node meanwhile
     [InlineData("0000002a0012", "it does not speak TLS (security.protocol=SSL)")]
-    public async Task Who_hangs_up_is_not_refused_and_who_speaks_no_TLS_is(string said, string? refusal)
+    public async Task Disconnect_is_not_a_handshake_failure_but_plaintext_is(string said, string? refusal)
     {
         using var tcp = new TcpClient();
         await tcp.ConnectAsync((IPEndPoint)_listener.LocalEndpoint);
@@ -85,7 +85,7 @@ public sealed class TlsConnectionTests : IDisposable
     [InlineData("", false)]
     [InlineData("1703030020aabb", true)]    // half a record
     [InlineData("170303001400112233445566778899aabbccddeeff00112233", true)]    // a damaged one
-    public async Task The_bytes_before_the_end_arrive_and_a_bad_end_is_a_loss(string tail, bool isLoss)
+    public async Task Bytes_before_the_close_arrive_and_an_unclean_close_is_a_connection_loss(string tail, bool isLoss)
     {
         using var tcp = new TcpClient();
         await tcp.ConnectAsync((IPEndPoint)_listener.LocalEndpoint);
@@ -98,7 +98,7 @@ public sealed class TlsConnectionTests : IDisposable
         Assert.Equal(100, node.Receive(new byte[1000]));
 
         tcp.Client.Shutdown(SocketShutdown.Send);
-        await node.WaitAsync().AsTask().WaitAsync(Patience);
+        await node.WaitAsync().AsTask().WaitAsync(TimeLimit);
 
         Assert.Equal((ReceiveOutcome.End, isLoss, null), (node.Receive(new byte[1]), node.Loss is not null, node.Refusal));
     }
@@ -119,7 +119,7 @@ public sealed class TlsConnectionTests : IDisposable
 
         node.Dispose();
 
-        await Task.WhenAll(wait, send).WaitAsync(Patience);
+        await Task.WhenAll(wait, send).WaitAsync(TimeLimit);
         Assert.Equal((false, ReceiveOutcome.End), (await send, node.Receive(new byte[1])));
     }
 
@@ -138,7 +138,7 @@ public sealed class TlsConnectionTests : IDisposable
         options.ClientCertificateContext = hasOne ? SslStreamCertificateContext.Create(untrusted, [], offline: true) : null;
         options.AllowTlsResume = false;
 
-        await Task.WhenAll(node.WaitAsync().AsTask(), client.AuthenticateAsClientAsync(options)).WaitAsync(Patience);
+        await Task.WhenAll(node.WaitAsync().AsTask(), client.AuthenticateAsClientAsync(options)).WaitAsync(TimeLimit);
 
         Assert.Equal(ReceiveOutcome.End, node.Receive(new byte[1]));
         Assert.Contains(expected, node.Refusal, StringComparison.Ordinal);
@@ -146,12 +146,12 @@ public sealed class TlsConnectionTests : IDisposable
 
     /// <summary>A certificate may name a URL for its issuer's certificate (RFC 5280, 4.2.2.1), and any client can present one.</summary>
     [Fact]
-    public void A_strangers_certificate_sends_the_node_nowhere()
+    public void Untrusted_certificate_triggers_no_outbound_request()
     {
-        using var stranger = Issue("CN=unknown", new X509AuthorityInformationAccessExtension(null, [$"http://{_listener.LocalEndpoint}/issuer.crt"]));
+        using var untrustedCertificate = Issue("CN=unknown", new X509AuthorityInformationAccessExtension(null, [$"http://{_listener.LocalEndpoint}/issuer.crt"]));
         using var chain = new X509Chain { ChainPolicy = _certificates.ForClients(ClientCertificates.Required).CertificateChainPolicy! };
 
-        Assert.False(chain.Build(stranger));
+        Assert.False(chain.Build(untrustedCertificate));
         Assert.False(_listener.Pending());
     }
 

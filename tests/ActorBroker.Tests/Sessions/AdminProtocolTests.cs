@@ -17,7 +17,7 @@ public sealed class AdminProtocolTests : KafkaKit
         var voter = new QuorumReplica(new NodeId(1), 40) { SinceResponse = TimeSpan.Zero, SinceCaughtUp = TimeSpan.FromSeconds(3) };
         var reply = new QuorumDescribed(Controller.ExpectMsg<DescribeQuorum>().Id, voter.Node, 7, 40, [voter], [new(new NodeId(3), 5)]);
         var link = new ControllerSerializer(null!) { IsForLinks = true };
-        Controller.Reply(((CommandAnswered)link.FromBinary(link.ToBinary(new CommandAnswered(1, 1, reply)), "answered")).Reply);
+        Controller.Reply(((CommandResponded)link.FromBinary(link.ToBinary(new CommandResponded(1, 1, reply)), "answered")).Reply);
 
         var response = await asked;
         var partition = response.Topics[0].Partitions[0];

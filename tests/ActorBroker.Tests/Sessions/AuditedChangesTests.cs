@@ -7,7 +7,7 @@ namespace ActorBroker.Tests.Sessions;
 public sealed class AuditedChangesTests : KafkaKit
 {
     [Fact]
-    public void A_topic_that_is_created_by_asking_for_it_is_taken_down()
+    public void Auto_created_topic_is_audited()
     {
         Topic("old");
         var request = new MetadataRequest { Topics = [new() { Name = "old" }, new() { Name = "new" }, new() { Name = "no name" }, new() { Name = "__consumer_offsets" }] };

@@ -9,7 +9,7 @@ public sealed class AuthorizedOperationsTests
     private const int Unknown = int.MinValue;
 
     [Fact]
-    public async Task Who_asks_hears_that_everything_is_allowed()
+    public async Task Authorized_operations_include_everything_when_requested()
     {
         await using var node = await BrokerNode.StartAsync();
         using var client = await KafkaClient.ConnectAsync(node);

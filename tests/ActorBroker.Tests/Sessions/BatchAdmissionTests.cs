@@ -19,7 +19,7 @@ public sealed class BatchAdmissionTests
     [InlineData(CompressionCodec.Snappy)]
     [InlineData(CompressionCodec.Lz4)]
     [InlineData(CompressionCodec.Zstd)]
-    public async Task A_batch_that_cannot_be_unpacked_is_refused_and_the_rest_of_the_request_is_stored(CompressionCodec codec)
+    public async Task Batch_that_cannot_be_decompressed_is_rejected_and_the_rest_of_the_request_is_stored(CompressionCodec codec)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -27,11 +27,11 @@ public sealed class BatchAdmissionTests
         var request = KafkaRequests.Produce("t", 0, NoStream(codec, Now));
         request.TopicData[0].PartitionData.Add(new() { Index = 1, Records = KafkaRequests.Batch("good") });
 
-        var answers = (await client.AskAsync<ProduceResponse>(request, 9)).Responses[0].PartitionResponses;
+        var responses = (await client.AskAsync<ProduceResponse>(request, 9)).Responses[0].PartitionResponses;
 
-        Assert.Equal(ErrorCode.InvalidRecord, (ErrorCode)answers[0].ErrorCode);
-        Assert.Contains("t-0: the records cannot be decompressed", answers[0].ErrorMessage, StringComparison.Ordinal);
-        Assert.Equal((ErrorCode.None, 0), ((ErrorCode)answers[1].ErrorCode, answers[1].BaseOffset));
+        Assert.Equal(ErrorCode.InvalidRecord, (ErrorCode)responses[0].ErrorCode);
+        Assert.Contains("t-0: the records cannot be decompressed", responses[0].ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal((ErrorCode.None, 0), ((ErrorCode)responses[1].ErrorCode, responses[1].BaseOffset));
         Assert.Equal((ErrorCode.None, -1), await OffsetAtAsync(client, 0));
         Assert.Equal(0, await client.ProduceAsync("t", 0, "next"));
     }
@@ -55,17 +55,17 @@ public sealed class BatchAdmissionTests
         var batch = writer.ToArray();
         var stream = payload is null ? [.. batch[BatchView.HeaderBytes..], .. batch[BatchView.HeaderBytes..]] : Convert.FromHexString(payload);
 
-        var answer = await client.ProduceBatchAsync("t", 0, Sealed([.. batch[..BatchView.HeaderBytes], .. stream]));
+        var response = await client.ProduceBatchAsync("t", 0, Sealed([.. batch[..BatchView.HeaderBytes], .. stream]));
 
-        Assert.Equal(ErrorCode.InvalidRecord, (ErrorCode)answer.ErrorCode);
-        Assert.Contains(reason, answer.ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.InvalidRecord, (ErrorCode)response.ErrorCode);
+        Assert.Contains(reason, response.ErrorMessage, StringComparison.Ordinal);
         Assert.Equal(0, (await client.ProduceBatchAsync("t", 0, batch)).ErrorCode);
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task A_batch_of_another_format_is_refused_by_its_number(byte magic)
+    public async Task Batch_of_another_format_is_rejected_with_its_magic_number(byte magic)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -73,16 +73,16 @@ public sealed class BatchAdmissionTests
         var batch = KafkaRequests.Batch("a");
         batch[16] = magic;
 
-        var answer = await client.ProduceBatchAsync("t", 0, batch);
+        var response = await client.ProduceBatchAsync("t", 0, batch);
 
-        Assert.Equal((ErrorCode.CorruptMessage, $"t-0: the batch has format {magic} (magic); only format 2 (Kafka 0.11 and later) is accepted"), ((ErrorCode)answer.ErrorCode, answer.ErrorMessage));
+        Assert.Equal((ErrorCode.CorruptMessage, $"t-0: the batch has format {magic} (magic); only format 2 (Kafka 0.11 and later) is accepted"), ((ErrorCode)response.ErrorCode, response.ErrorMessage));
     }
 
     [Theory]
     [InlineData(0, ErrorCode.CorruptMessage)]
     [InlineData(1000, ErrorCode.CorruptMessage)]
     [InlineData(int.MaxValue, ErrorCode.MessageTooLarge)]
-    public async Task A_batch_whose_length_field_is_wrong_is_refused_for_that(int length, ErrorCode expected)
+    public async Task Batch_with_a_wrong_length_field_is_rejected_with_that_reason(int length, ErrorCode expected)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -90,15 +90,15 @@ public sealed class BatchAdmissionTests
         var batch = KafkaRequests.Batch("a");
         System.Buffers.Binary.BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(8), length);
 
-        var answer = await client.ProduceBatchAsync("t", 0, batch);
+        var response = await client.ProduceBatchAsync("t", 0, batch);
 
         Assert.Equal(
             (expected, $"t-0: the length field of the batch does not match the {batch.Length} bytes that came"),
-            ((ErrorCode)answer.ErrorCode, answer.ErrorMessage));
+            ((ErrorCode)response.ErrorCode, response.ErrorMessage));
     }
 
     [Fact]
-    public async Task A_batch_on_the_disk_that_cannot_be_unpacked_is_answered_for_by_its_header()
+    public async Task Lookup_uses_the_header_of_a_stored_batch_that_cannot_be_decompressed()
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { DataFolder = folder.Path };
@@ -126,7 +126,7 @@ public sealed class BatchAdmissionTests
     }
 
     [Fact]
-    public async Task A_header_without_the_largest_time_is_corrected()
+    public async Task Wrong_max_timestamp_in_a_header_is_corrected()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -162,20 +162,20 @@ public sealed class BatchAdmissionTests
         batch.Add(-1, NullableBytes.Null, "no time"u8);
         batch.Add(Now + (days * Day), NullableBytes.Null, "then"u8);
 
-        var answer = await client.ProduceBatchAsync("t", 0, batch.ToArray());
+        var response = await client.ProduceBatchAsync("t", 0, batch.ToArray());
 
-        Assert.Equal(expected, (ErrorCode)answer.ErrorCode);
-        Assert.Equal(expected == ErrorCode.None ? [] : [2], answer.RecordErrors.Select(error => error.BatchIndex));
+        Assert.Equal(expected, (ErrorCode)response.ErrorCode);
+        Assert.Equal(expected == ErrorCode.None ? [] : [2], response.RecordErrors.Select(error => error.BatchIndex));
         if (expected != ErrorCode.None)
         {
-            Assert.Contains("message.timestamp.", answer.ErrorMessage, StringComparison.Ordinal);
+            Assert.Contains("message.timestamp.", response.ErrorMessage, StringComparison.Ordinal);
         }
     }
 
     [Theory]
     [InlineData("CreateTime", ErrorCode.None)]
     [InlineData("LogAppendTime", ErrorCode.InvalidTimestamp)]
-    public async Task A_client_cannot_say_that_its_times_are_the_brokers(string type, ErrorCode expected)
+    public async Task Client_cannot_claim_log_append_time(string type, ErrorCode expected)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -210,8 +210,8 @@ public sealed class BatchAdmissionTests
 
     private static async Task<(ErrorCode Error, long Offset)> OffsetAtAsync(KafkaClient client, long timestamp)
     {
-        var answer = (await client.AskAsync<ListOffsetsResponse>(
+        var response = (await client.AskAsync<ListOffsetsResponse>(
             new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { Timestamp = timestamp }] }] }, 7)).Topics[0].Partitions[0];
-        return ((ErrorCode)answer.ErrorCode, answer.Offset);
+        return ((ErrorCode)response.ErrorCode, response.Offset);
     }
 }

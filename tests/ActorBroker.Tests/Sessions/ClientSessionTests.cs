@@ -18,110 +18,110 @@ namespace ActorBroker.Tests.Sessions;
 public sealed class ClientSessionTests : SessionKit
 {
     private static readonly byte[] LargeRequest = [.. Convert.FromHexString("0001000000000003"), .. new byte[(1 << 16) - 4]];
-    private readonly HandConnection _connection = new();
+    private readonly ManualConnection _connection = new();
 
     [Fact]
-    public async Task An_answer_that_comes_too_late_gives_its_memory_back_and_the_session_goes_on()
+    public async Task Late_response_releases_its_memory_and_the_session_continues()
     {
         var partition = Topic("t");
         var session = StartSession(Node());
-        await _connection.BringAsync(Bytes(KafkaRequests.Fetch("t", 0, 0, maxWaitMs: 0), 11));
+        await _connection.DeliverAsync(Bytes(KafkaRequests.Fetch("t", 0, 0, maxWaitMs: 0), 11));
         var fetch = partition.ExpectMsg<Fetch>();
         await Eventually.TrueAsync(() => _connection.IsWaitedFor);    // without memory it would not wait for more
         fetch.Memory!.Take(fetch.Memory.Limit.Max);
         Clock.Advance(TimeSpan.FromSeconds(31));
         partition.ExpectMsg<AbandonFetch>();
-        await _connection.AnswerAsync();
-        await _connection.BringAsync(Bytes(new ApiVersionsRequest(), 0));    // not served while it holds memory that others need
+        await _connection.RespondAsync();
+        await _connection.DeliverAsync(Bytes(new ApiVersionsRequest(), 0));    // not served while it holds memory that others need
 
         session.Tell(new Fetched(fetch.Id, BatchLease.CopyOf(KafkaRequests.Batch("late")), new Offset(1), new Offset(1), Offset.Zero) { BytesTaken = (int)fetch.Memory.Limit.Max });
 
         Assert.Equal(0, fetch.Memory.Held);
-        await _connection.AnswerAsync();
+        await _connection.RespondAsync();
     }
 
     [Fact]
-    public async Task A_connection_that_was_quiet_for_long_is_served_again()
+    public async Task Long_idle_connection_is_served_again()
     {
         var session = StartSession(Node());
-        await _connection.BringAsync(Bytes(new ApiVersionsRequest(), 0));
-        await _connection.AnswerAsync();
+        await _connection.DeliverAsync(Bytes(new ApiVersionsRequest(), 0));
+        await _connection.RespondAsync();
         await Eventually.TrueAsync(() => _connection.IsWaitedFor);
         Clock.Advance(TimeSpan.FromSeconds(7));
         session.Tell(new SessionCheck());
 
-        await _connection.BringAsync(Bytes(new ApiVersionsRequest(), 0));
-        await _connection.AnswerAsync();
-        await _connection.BringAsync(Bytes(KafkaRequests.Produce("none", 0, KafkaRequests.Batch(new string('x', 100_000))), 9));
-        await _connection.AnswerAsync();
+        await _connection.DeliverAsync(Bytes(new ApiVersionsRequest(), 0));
+        await _connection.RespondAsync();
+        await _connection.DeliverAsync(Bytes(KafkaRequests.Produce("none", 0, KafkaRequests.Batch(new string('x', 100_000))), 9));
+        await _connection.RespondAsync();
     }
 
     [Fact]
-    public async Task A_question_to_a_node_that_is_still_starting_waits_a_moment_and_is_sent_away_then_to_the_others()
+    public async Task Request_to_a_starting_node_waits_briefly_and_is_then_redirected()
     {
         var session = StartSession(Node() with { IsStarting = true });
-        await _connection.BringAsync(Bytes(new ApiVersionsRequest(), 0));
-        await _connection.AnswerAsync();
-        await _connection.BringAsync(Bytes(new MetadataRequest(), 1));
+        await _connection.DeliverAsync(Bytes(new ApiVersionsRequest(), 0));
+        await _connection.RespondAsync();
+        await _connection.DeliverAsync(Bytes(new MetadataRequest(), 1));
         Clock.Advance(TimeSpan.FromSeconds(2.9));
         Client.ExpectNoMsg(0);
         Clock.Advance(TimeSpan.FromSeconds(0.2));
         Client.ExpectTerminated(session);
 
-        var other = new HandConnection();
+        var other = new ManualConnection();
         session = StartSession(Node() with { IsStarting = true }, other);
-        await other.BringAsync(Bytes(new MetadataRequest(), 1));
+        await other.DeliverAsync(Bytes(new MetadataRequest(), 1));
         session.Tell(new ServeClients());
-        await other.AnswerAsync();
+        await other.RespondAsync();
         Clock.Advance(TimeSpan.FromSeconds(4));
         Client.ExpectNoMsg(0);
     }
 
     [Fact]
-    public async Task A_session_that_waits_for_its_own_answers_lets_others_through()
+    public async Task Session_waiting_for_its_own_responses_does_not_block_others()
     {
         var partition = Topic("t");
         var node = Node();
         StartSession(node);
-        await _connection.BringAsync(Bytes(KafkaRequests.Fetch("t", 0, 0, maxWaitMs: 30_000), 11));
+        await _connection.DeliverAsync(Bytes(KafkaRequests.Fetch("t", 0, 0, maxWaitMs: 30_000), 11));
         partition.ExpectMsg<Fetch>();
         var limit = node.Limits.Requests;
         limit.Take(limit.Max - (32 << 10));
 
         // On its turn it exceeds the limit, and then waits for the fetch with half a request received.
-        await _connection.BringAsync(LargeRequest.AsMemory(0, 32 << 10));
+        await _connection.DeliverAsync(LargeRequest.AsMemory(0, 32 << 10));
         Assert.True(limit.IsFull);
         var other = CreateTestProbe();
         var turn = new LimitTurn(limit, other);
         turn.Queue();
 
-        other.ExpectMsg<RoomFree>();
+        other.ExpectMsg<MemoryAvailable>();
         turn.End();
     }
 
     /// <summary>Request bytes that arrive meanwhile must not take memory that other clients need.</summary>
     [Fact]
-    public async Task A_client_beyond_its_quota_is_answered_at_once_and_then_not_read_until_its_time_has_come()
+    public async Task Client_over_quota_gets_an_immediate_response_and_is_muted_for_the_throttle_time()
     {
         LimitProducers(10_000);
         var node = Node();
         StartSession(node);
-        await _connection.BringAsync(Bytes(KafkaRequests.Produce("none", 0, KafkaRequests.Batch(new string('x', 50_000))), 9));
-        await _connection.AnswerAsync();
+        await _connection.DeliverAsync(Bytes(KafkaRequests.Produce("none", 0, KafkaRequests.Batch(new string('x', 50_000))), 9));
+        await _connection.RespondAsync();
 
-        var next = _connection.BringAsync(Bytes(new ApiVersionsRequest(), 0));
+        var next = _connection.DeliverAsync(Bytes(new ApiVersionsRequest(), 0));
         Clock.Advance(TimeSpan.FromSeconds(3.9));
         await Eventually.TrueAsync(() => node.Limits.Requests.Used == 0);    // the session frees the request after it has sent the response
         Assert.False(next.IsCompleted);
 
         Clock.Advance(TimeSpan.FromSeconds(0.2));
         await next;
-        await _connection.AnswerAsync();
+        await _connection.RespondAsync();
     }
 
     /// <summary>As librdkafka does; the responses are slow.</summary>
     [Fact]
-    public async Task Requests_that_are_sent_without_waiting_for_answers_are_let_in_at_the_rate_of_the_quota()
+    public async Task Pipelined_requests_are_admitted_at_the_quota_rate()
     {
         const int Size = 100_000;
         const int Count = 50;
@@ -130,7 +130,7 @@ public sealed class ClientSessionTests : SessionKit
         StartSession(Node());
         var request = Bytes(KafkaRequests.Produce("t", 0, KafkaRequests.Batch(new string('x', Size))), 9);
 
-        var all = _connection.BringAsync(Enumerable.Repeat(request, Count).SelectMany(bytes => bytes).ToArray());
+        var all = _connection.DeliverAsync(Enumerable.Repeat(request, Count).SelectMany(bytes => bytes).ToArray());
 
         var appended = 0;
         for (var second = 0; second < Count; second++)
@@ -146,25 +146,25 @@ public sealed class ClientSessionTests : SessionKit
     }
 
     [Fact]
-    public async Task Connections_that_come_too_fast_wait_for_their_turn_and_are_served_then()
+    public async Task Connections_above_the_rate_limit_are_delayed_and_then_served()
     {
         Image = Image with { Quotas = Image.Quotas.Add(new QuotaEntity(QuotaEntity.Ip, "test"), ImmutableDictionary<string, double>.Empty.Add(QuotaKey.ConnectionCreationRate, 0.001)) };
         var node = Node();
         StartSession(node);
-        await _connection.BringAsync(Bytes(new ApiVersionsRequest(), 0));
-        await _connection.AnswerAsync();
-        var second = new HandConnection();
+        await _connection.DeliverAsync(Bytes(new ApiVersionsRequest(), 0));
+        await _connection.RespondAsync();
+        var second = new ManualConnection();
         StartSession(node, second);
 
-        await second.BringAsync(Bytes(new ApiVersionsRequest(), 0));
-        var answer = second.AnswerAsync();
+        await second.DeliverAsync(Bytes(new ApiVersionsRequest(), 0));
+        var response = second.RespondAsync();
         var passed = TimeSpan.Zero;
         await Eventually.TrueAsync(() =>
         {
             // In steps: the session may start waiting slightly after it has read the bytes.
             Clock.Advance(TimeSpan.FromSeconds(0.1));
             passed += TimeSpan.FromSeconds(0.1);
-            return answer.IsCompleted;
+            return response.IsCompleted;
         });
 
         Assert.True(passed >= TimeSpan.FromSeconds(3), $"{passed}");
@@ -177,7 +177,7 @@ public sealed class ClientSessionTests : SessionKit
         Image = Image with { Quotas = Image.Quotas.Add(new QuotaEntity(QuotaEntity.ClientId, "test"), limits) };
     }
 
-    private IActorRef StartSession(NodeServices node, HandConnection? other = null)
+    private IActorRef StartSession(NodeServices node, ManualConnection? other = null)
     {
         SynchronizationContext.SetSynchronizationContext(null);    // bytes are processed synchronously on delivery
         var (connection, table) = (other ?? _connection, RequestTable.Default());
@@ -192,11 +192,11 @@ public sealed class ClientSessionTests : SessionKit
     }
 
     /// <summary>A connection whose bytes the test delivers manually.</summary>
-    private sealed class HandConnection : IClientConnection
+    private sealed class ManualConnection : IClientConnection
     {
-        private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+        private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
         private readonly Lock _lock = new();
-        private readonly Channel<int> _answers = Channel.CreateUnbounded<int>();
+        private readonly Channel<int> _responses = Channel.CreateUnbounded<int>();
         private TaskCompletionSource _waits = new();
         private TaskCompletionSource _taken = NewTaken();
         private ReadOnlyMemory<byte> _bytes;
@@ -214,7 +214,7 @@ public sealed class ClientSessionTests : SessionKit
         public bool IsWaitedFor => _isWaitedFor;
 
         /// <summary>Completes when the session has read all the bytes.</summary>
-        public Task BringAsync(ReadOnlyMemory<byte> bytes)
+        public Task DeliverAsync(ReadOnlyMemory<byte> bytes)
         {
             TaskCompletionSource waits;
             lock (_lock)
@@ -223,10 +223,10 @@ public sealed class ClientSessionTests : SessionKit
             }
 
             waits.TrySetResult();
-            return _taken.Task.WaitAsync(Patience);
+            return _taken.Task.WaitAsync(TimeLimit);
         }
 
-        public Task<int> AnswerAsync() => _answers.Reader.ReadAsync().AsTask().WaitAsync(Patience);
+        public Task<int> RespondAsync() => _responses.Reader.ReadAsync().AsTask().WaitAsync(TimeLimit);
 
         public ValueTask WaitAsync()
         {
@@ -256,7 +256,7 @@ public sealed class ClientSessionTests : SessionKit
 
         public ValueTask<bool> SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments)
         {
-            _answers.Writer.TryWrite(segments.Sum(segment => segment.Length));
+            _responses.Writer.TryWrite(segments.Sum(segment => segment.Length));
             return ValueTask.FromResult(true);
         }
 

@@ -11,7 +11,7 @@ namespace ActorBroker.Tests.Sessions;
 public sealed class ClientTrapTests(PlainNode shared) : IClassFixture<PlainNode>
 {
     [Fact]
-    public async Task An_unknown_version_of_ApiVersions_is_answered_in_version_0_with_error_35()
+    public async Task Unknown_ApiVersions_version_gets_a_version_0_response_with_error_35()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -73,7 +73,7 @@ public sealed class ClientTrapTests(PlainNode shared) : IClassFixture<PlainNode>
     [InlineData(ApiKey.ReadShareGroupState)]
     [InlineData(ApiKey.GetTelemetrySubscriptions)]
     [InlineData(ApiKey.PushTelemetry)]
-    public async Task What_clients_can_do_without_is_not_advertised(ApiKey key) =>
+    public async Task Optional_APIs_are_not_advertised(ApiKey key) =>
         Assert.DoesNotContain(await AdvertisedAsync(), api => api.ApiKey == (short)key);
 
     [Fact]
@@ -140,13 +140,13 @@ public sealed class ClientTrapTests(PlainNode shared) : IClassFixture<PlainNode>
     public async Task Fetch_errors_carry_empty_records_not_null(short version)
     {
         await using var client = await KafkaClient.ConnectAsync(shared.Node);
-        var answer = (await client.AskAsync<FetchResponse>(KafkaRequests.Fetch("nowhere", 0, 0), version)).Responses[0].Partitions[0];
-        Assert.Equal(ErrorCode.UnknownTopicOrPartition, (ErrorCode)answer.ErrorCode);
-        Assert.True(answer.Records is { Length: 0 });
+        var response = (await client.AskAsync<FetchResponse>(KafkaRequests.Fetch("nowhere", 0, 0), version)).Responses[0].Partitions[0];
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, (ErrorCode)response.ErrorCode);
+        Assert.True(response.Records is { Length: 0 });
     }
 
     [Fact]
-    public async Task Fetch_from_13_on_goes_by_topic_ids()
+    public async Task Fetch_uses_topic_ids_from_version_13()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -166,7 +166,7 @@ public sealed class ClientTrapTests(PlainNode shared) : IClassFixture<PlainNode>
     }
 
     [Fact]
-    public async Task Bytes_behind_a_request_are_ignored()
+    public async Task Trailing_bytes_of_a_request_are_ignored()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);

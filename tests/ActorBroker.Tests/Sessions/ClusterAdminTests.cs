@@ -10,7 +10,7 @@ namespace ActorBroker.Tests.Sessions;
 public sealed class ClusterAdminTests : KafkaKit
 {
     [Fact]
-    public async Task Moves_are_planned_together_and_answered_one_by_one()
+    public async Task Reassignments_are_submitted_together_and_get_individual_results()
     {
         Lead("t", 1, 1);
         var asked = AskAsync<AlterPartitionReassignmentsResponse>(
@@ -39,35 +39,35 @@ public sealed class ClusterAdminTests : KafkaKit
         Assert.Equal(["t-0 to 2", "t-1 to ", "u-7 to 9"], command.Targets.Select(target => $"{target.Partition} to {string.Join(',', target.Replicas)}"));
         Controller.Reply(new MovesPlanned(
             command.Id, [null, new MoveRefusal(ControllerError.NoMoveUnderWay, "stays"), new MoveRefusal(ControllerError.UnknownPartition, "where?")]));
-        var answer = await asked;
+        var response = await asked;
 
-        Assert.Equal(ErrorCode.None, Error(answer.ErrorCode));
+        Assert.Equal(ErrorCode.None, Error(response.ErrorCode));
         Assert.Equal(
             [ErrorCode.None, ErrorCode.InvalidReplicaAssignment, ErrorCode.NoReassignmentInProgress, ErrorCode.InvalidRequest],
-            answer.Responses[0].Partitions.Select(partition => Error(partition.ErrorCode)));
-        Assert.Equal((ErrorCode.UnknownTopicOrPartition, "where?"), (Error(answer.Responses[1].Partitions[0].ErrorCode), answer.Responses[1].Partitions[0].ErrorMessage));
+            response.Responses[0].Partitions.Select(partition => Error(partition.ErrorCode)));
+        Assert.Equal((ErrorCode.UnknownTopicOrPartition, "where?"), (Error(response.Responses[1].Partitions[0].ErrorCode), response.Responses[1].Partitions[0].ErrorMessage));
     }
 
     [Fact]
-    public async Task Moves_that_nobody_can_plan_are_refused_as_a_whole()
+    public async Task Reassignments_fail_as_a_whole_without_a_controller()
     {
         var asked = AskAsync<AlterPartitionReassignmentsResponse>(
             new AlterPartitionReassignmentsRequest { TimeoutMs = 10_000, Topics = [new() { Name = "t", Partitions = [new() { PartitionIndex = 0, Replicas = [2] }] }] }, 0);
         Controller.Reply(new ControllerRefused(Controller.ExpectMsg<MovePartitions>().Id, ControllerError.NotAvailable, "no leader"));
-        var answer = await asked;
-        Assert.Equal((ErrorCode.NotController, "no leader"), (Error(answer.ErrorCode), answer.ErrorMessage));
-        Assert.Equal(ErrorCode.NotController, Error(answer.Responses[0].Partitions[0].ErrorCode));
+        var response = await asked;
+        Assert.Equal((ErrorCode.NotController, "no leader"), (Error(response.ErrorCode), response.ErrorMessage));
+        Assert.Equal(ErrorCode.NotController, Error(response.Responses[0].Partitions[0].ErrorCode));
     }
 
     [Fact]
-    public async Task Nothing_to_move_asks_nobody()
+    public async Task Empty_reassignment_request_sends_no_command()
     {
         Assert.Empty((await AskAsync<AlterPartitionReassignmentsResponse>(new AlterPartitionReassignmentsRequest { TimeoutMs = 10_000 }, 0)).Responses);
         ExpectNothing(Controller);
     }
 
     [Fact]
-    public async Task Moves_under_way_are_listed_for_all_topics_or_for_some()
+    public async Task Ongoing_reassignments_are_listed_for_all_or_selected_topics()
     {
         Lead("a", 1, 1);
         Lead("b", 2);
@@ -85,10 +85,10 @@ public sealed class ClusterAdminTests : KafkaKit
         var asked = AskAsync<DescribeQuorumResponse>(Quorum("__cluster_metadata"), 1);
         Controller.Reply(new QuorumDescribed(
             Controller.ExpectMsg<DescribeQuorum>().Id, new NodeId(2), 7, 41, [new(new NodeId(1), 40), new(new NodeId(2), 42)], [new(new NodeId(3), 5)]));
-        var answer = (await asked).Topics[0].Partitions[0];
-        Assert.Equal((ErrorCode.None, 2, 7, 41), (Error(answer.ErrorCode), answer.LeaderId, answer.LeaderEpoch, answer.HighWatermark));
-        Assert.Equal([(1, 40), (2, 42)], answer.CurrentVoters.Select(replica => (replica.ReplicaId, replica.LogEndOffset)));
-        Assert.Equal([(3, 5)], answer.Observers.Select(replica => (replica.ReplicaId, replica.LogEndOffset)));
+        var response = (await asked).Topics[0].Partitions[0];
+        Assert.Equal((ErrorCode.None, 2, 7, 41), (Error(response.ErrorCode), response.LeaderId, response.LeaderEpoch, response.HighWatermark));
+        Assert.Equal([(1, 40), (2, 42)], response.CurrentVoters.Select(replica => (replica.ReplicaId, replica.LogEndOffset)));
+        Assert.Equal([(3, 5)], response.Observers.Select(replica => (replica.ReplicaId, replica.LogEndOffset)));
     }
 
     [Fact]
@@ -123,16 +123,16 @@ public sealed class ClusterAdminTests : KafkaKit
     [InlineData("2", "leader.replication.throttled.rate", "0", 0, ErrorCode.InvalidConfig, "above 0")]
     [InlineData("2", "leader.replication.throttled.rate", "5", 3, ErrorCode.InvalidConfig, "is not a list")]
     [InlineData("2", "leader.replication.throttled.rate", null, 0, ErrorCode.InvalidRequest, "needs a value")]
-    public async Task A_setting_of_a_node_that_cannot_be_changed_is_named(string node, string name, string? value, sbyte operation, ErrorCode error, string named)
+    public async Task Read_only_node_setting_is_rejected_by_name(string node, string name, string? value, sbyte operation, ErrorCode error, string named)
     {
-        var answer = (await AskAsync<IncrementalAlterConfigsResponse>(Setting(node, name, value, operation), 1)).Responses[0];
-        Assert.Equal(error, Error(answer.ErrorCode));
-        Assert.Contains(named, answer.ErrorMessage, StringComparison.Ordinal);
+        var response = (await AskAsync<IncrementalAlterConfigsResponse>(Setting(node, name, value, operation), 1)).Responses[0];
+        Assert.Equal(error, Error(response.ErrorCode));
+        Assert.Contains(named, response.ErrorMessage, StringComparison.Ordinal);
         ExpectNothing(Controller);
     }
 
     [Fact]
-    public async Task A_drain_that_is_only_checked_changes_nothing_and_one_that_is_refused_says_why()
+    public async Task Validate_only_drain_changes_nothing_and_a_rejected_drain_gives_the_reason()
     {
         var check = Setting("2", "broker.drain", "true", 0);
         check.ValidateOnly = true;
@@ -141,12 +141,12 @@ public sealed class ClusterAdminTests : KafkaKit
 
         var asked = AskAsync<IncrementalAlterConfigsResponse>(Setting("2", "broker.drain", "true", 0), 0);
         Controller.Reply(new ControllerRefused(Controller.ExpectMsg<DrainNode>().Id, ControllerError.NoOtherNode, "nobody else"));
-        var answer = (await asked).Responses[0];
-        Assert.Equal((ErrorCode.InvalidRequest, "nobody else"), (Error(answer.ErrorCode), answer.ErrorMessage));
+        var response = (await asked).Responses[0];
+        Assert.Equal((ErrorCode.InvalidRequest, "nobody else"), (Error(response.ErrorCode), response.ErrorMessage));
     }
 
     [Fact]
-    public async Task Settings_of_nodes_are_told_by_every_node_and_only_drain_can_be_changed()
+    public async Task Any_node_describes_node_settings_and_only_drain_is_writable()
     {
         Image = Image with { Nodes = Image.Nodes.SetItem(new NodeId(2), Image.Nodes[new NodeId(2)] with { Status = NodeStatus.Draining }) };
 
@@ -177,15 +177,15 @@ public sealed class ClusterAdminTests : KafkaKit
 
     private async Task<Dictionary<string, (string? Value, bool IsReadOnly)>> SettingsAsync(string node)
     {
-        var answer = (await DescribeAsync(node)).Results[0];
-        Assert.Equal(ErrorCode.None, Error(answer.ErrorCode));
-        return answer.Configs.ToDictionary(config => config.Name, config => (config.Value, config.ReadOnly));
+        var response = (await DescribeAsync(node)).Results[0];
+        Assert.Equal(ErrorCode.None, Error(response.ErrorCode));
+        return response.Configs.ToDictionary(config => config.Name, config => (config.Value, config.ReadOnly));
     }
 
     private async Task<IEnumerable<string>> MovesAsync(List<ListPartitionReassignmentsRequest.ListPartitionReassignmentsTopics>? topics)
     {
-        var answer = await AskAsync<ListPartitionReassignmentsResponse>(new ListPartitionReassignmentsRequest { TimeoutMs = 1000, Topics = topics }, 0);
-        return answer.Topics.SelectMany(topic => topic.Partitions.Select(partition =>
+        var response = await AskAsync<ListPartitionReassignmentsResponse>(new ListPartitionReassignmentsRequest { TimeoutMs = 1000, Topics = topics }, 0);
+        return response.Topics.SelectMany(topic => topic.Partitions.Select(partition =>
             $"{topic.Name}-{partition.PartitionIndex}: {string.Join(',', partition.Replicas)} +{string.Join(',', partition.AddingReplicas)} -{string.Join(',', partition.RemovingReplicas)}"));
     }
 }

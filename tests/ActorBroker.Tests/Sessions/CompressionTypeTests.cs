@@ -19,7 +19,7 @@ public sealed class CompressionTypeTests
     [InlineData("lz4", CompressionCodec.None, CompressionCodec.Lz4)]
     [InlineData("zstd", CompressionCodec.Lz4, CompressionCodec.Zstd)]
     [InlineData("producer", CompressionCodec.Lz4, CompressionCodec.Lz4)]
-    public async Task Batches_are_kept_as_the_topic_says(string type, CompressionCodec sent, CompressionCodec kept)
+    public async Task Batches_are_stored_in_the_topic_codec(string type, CompressionCodec sent, CompressionCodec kept)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -32,7 +32,7 @@ public sealed class CompressionTypeTests
     }
 
     [Fact]
-    public async Task A_batch_that_becomes_too_large_is_refused_and_one_that_is_in_the_topics_codec_stays_as_it_was_sent()
+    public async Task Batch_too_large_after_recompression_is_rejected_and_a_small_one_is_stored()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -49,7 +49,7 @@ public sealed class CompressionTypeTests
 
     /// <summary>Small batches may expand in many partitions at once. Their total is limited like a request.</summary>
     [Fact]
-    public async Task One_request_cannot_become_larger_than_a_request_may_be()
+    public async Task Recompressed_request_cannot_exceed_the_request_size_limit()
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.kafka.request-bytes-max=64k"] });
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -60,13 +60,13 @@ public sealed class CompressionTypeTests
             request.TopicData[0].PartitionData.Add(new() { Index = partition, Records = Batch(CompressionCodec.Gzip) });
         }
 
-        var answers = (await client.AskAsync<ProduceResponse>(request, 9)).Responses[0].PartitionResponses;
+        var responses = (await client.AskAsync<ProduceResponse>(request, 9)).Responses[0].PartitionResponses;
 
-        Assert.Equal([.. Enumerable.Repeat(ErrorCode.None, 6), .. Enumerable.Repeat(ErrorCode.MessageTooLarge, 4)], answers.Select(answer => (ErrorCode)answer.ErrorCode));
+        Assert.Equal([.. Enumerable.Repeat(ErrorCode.None, 6), .. Enumerable.Repeat(ErrorCode.MessageTooLarge, 4)], responses.Select(response => (ErrorCode)response.ErrorCode));
     }
 
     [Fact]
-    public async Task What_an_Akka_application_writes_is_compressed_too()
+    public async Task Gateway_records_are_compressed_too()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);

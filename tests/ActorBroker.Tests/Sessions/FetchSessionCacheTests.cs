@@ -20,7 +20,7 @@ public sealed class FetchSessionCacheTests
     }
 
     [Fact]
-    public void One_that_was_not_used_for_two_minutes_gives_way()
+    public void Session_unused_for_two_minutes_is_evicted()
     {
         var unused = Open(0, partitions: 9)!;
         var used = Open(0, partitions: 9)!;
@@ -32,7 +32,7 @@ public sealed class FetchSessionCacheTests
     }
 
     [Fact]
-    public void One_that_is_old_and_in_use_gives_way_to_a_larger_one_only()
+    public void Old_active_session_is_evicted_only_by_a_larger_one()
     {
         var small = Open(0, partitions: 2)!;
         var large = Open(0, partitions: 5)!;

@@ -28,7 +28,7 @@ public sealed class FetchSessionTests : IAsyncLifetime
     [Theory]
     [InlineData(WithNames)]
     [InlineData(WithIds)]
-    public async Task Answers_hold_only_what_is_new(short version)
+    public async Task Incremental_responses_hold_only_changes(short version)
     {
         var topic = version == WithIds ? await IdOfAsync("t") : default;
         var first = KafkaRequests.FetchAll("t", new long[12]);
@@ -60,9 +60,9 @@ public sealed class FetchSessionTests : IAsyncLifetime
         _client = await KafkaClient.ConnectAsync(_node);
         await _client.ProduceAsync("t", 11, "late");
 
-        var answer = await other.ReadAsync<FetchResponse>();
+        var response = await other.ReadAsync<FetchResponse>();
 
-        Assert.Equal(11, Assert.Single(Assert.Single(answer.Responses).Partitions).PartitionIndex);
+        Assert.Equal(11, Assert.Single(Assert.Single(response.Responses).Partitions).PartitionIndex);
     }
 
     [Fact]
@@ -76,10 +76,10 @@ public sealed class FetchSessionTests : IAsyncLifetime
         await _client.ProduceAsync("t", 1, "read");
         await _client.ProduceAsync("t", 5, "read");
 
-        var answer = await AskAsync(session, 2, WithNames);
+        var response = await AskAsync(session, 2, WithNames);
 
         Assert.Equal(5, Assert.Single(changed.Responses[0].Partitions).PartitionIndex);
-        Assert.Equal([1, 5], answer.Responses[0].Partitions.Select(partition => partition.PartitionIndex).Order());
+        Assert.Equal([1, 5], response.Responses[0].Partitions.Select(partition => partition.PartitionIndex).Order());
     }
 
     [Fact]
@@ -97,8 +97,8 @@ public sealed class FetchSessionTests : IAsyncLifetime
         {
             var poll = Next(session, epoch);
             poll.MaxBytes = 1;
-            var answer = await _client.AskAsync<FetchResponse>(poll, WithNames);
-            read.Add(answer.Responses[0].Partitions.Single(partition => partition.Records!.Value.Length > 0).PartitionIndex);
+            var response = await _client.AskAsync<FetchResponse>(poll, WithNames);
+            read.Add(response.Responses[0].Partitions.Single(partition => partition.Records!.Value.Length > 0).PartitionIndex);
         }
 
         Assert.Equal([0, 1, 2, 0], read);
@@ -115,7 +115,7 @@ public sealed class FetchSessionTests : IAsyncLifetime
         var right = await AskAsync(session, 1, WithNames);
         var repeated = await AskAsync(session, 1, WithNames);
 
-        ErrorCode[] errors = [.. new[] { unknown, skipped, otherNames, right, repeated }.Select(answer => (ErrorCode)answer.ErrorCode)];
+        ErrorCode[] errors = [.. new[] { unknown, skipped, otherNames, right, repeated }.Select(response => (ErrorCode)response.ErrorCode)];
         Assert.Equal(
             [ErrorCode.FetchSessionIdNotFound, ErrorCode.InvalidFetchSessionEpoch, ErrorCode.FetchSessionTopicIdError, ErrorCode.None, ErrorCode.InvalidFetchSessionEpoch], errors);
     }
@@ -136,7 +136,7 @@ public sealed class FetchSessionTests : IAsyncLifetime
     [Theory]
     [InlineData(WithNames, ErrorCode.UnknownTopicOrPartition)]
     [InlineData(WithIds, ErrorCode.UnknownTopicId)]
-    public async Task A_topic_that_is_deleted_is_told_and_one_that_is_made_again_is_another(short version, ErrorCode expected)
+    public async Task Deleted_topic_is_reported_and_a_recreated_one_is_a_different_topic(short version, ErrorCode expected)
     {
         var first = KafkaRequests.FetchAll("t", new long[12]);
         (first.SessionEpoch, first.Topics[0].TopicId) = (0, version == WithIds ? await IdOfAsync("t") : default);

@@ -27,14 +27,14 @@ public sealed class FollowerTests : KafkaKit
     {
         if (isFenced)
         {
-            Fence("t");
+            FailPartition("t");
         }
 
-        var answer = await AskAsync<ProduceResponse>(KafkaRequests.Produce("t", 0, KafkaRequests.Batch("a")), 11);
+        var response = await AskAsync<ProduceResponse>(KafkaRequests.Produce("t", 0, KafkaRequests.Batch("a")), 11);
 
-        var partition = answer.Responses[0].PartitionResponses[0];
+        var partition = response.Responses[0].PartitionResponses[0];
         Assert.Equal((ErrorCode.NotLeaderOrFollower, 2, 4), (Error(partition.ErrorCode), partition.CurrentLeader!.LeaderId, partition.CurrentLeader.LeaderEpoch));
-        Assert.Equal(2, Assert.Single(answer.NodeEndpoints).NodeId);
+        Assert.Equal(2, Assert.Single(response.NodeEndpoints).NodeId);
     }
 
     [Theory]
@@ -44,17 +44,17 @@ public sealed class FollowerTests : KafkaKit
     {
         if (isFenced)
         {
-            Fence("t");
+            FailPartition("t");
         }
 
         var request = KafkaRequests.Fetch("t", 0, 0);
         request.Topics[0].TopicId = Image.Topic("t")!.Id;
 
-        var answer = await AskAsync<FetchResponse>(request, 17);
+        var response = await AskAsync<FetchResponse>(request, 17);
 
-        var partition = answer.Responses[0].Partitions[0];
+        var partition = response.Responses[0].Partitions[0];
         Assert.Equal((ErrorCode.NotLeaderOrFollower, 2, 4), (Error(partition.ErrorCode), partition.CurrentLeader!.LeaderId, partition.CurrentLeader.LeaderEpoch));
-        Assert.Equal(2, Assert.Single(answer.NodeEndpoints).NodeId);
+        Assert.Equal(2, Assert.Single(response.NodeEndpoints).NodeId);
     }
 
     [Fact]
@@ -64,15 +64,15 @@ public sealed class FollowerTests : KafkaKit
         Reroute("t", route => route with { Epoch = new LeaderEpoch(5), Followed = new NodeId(2) });
 
         var metadata = await AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "t" }] }, 12);
-        var answer = await AskAsync<ProduceResponse>(KafkaRequests.Produce("t", 0, KafkaRequests.Batch("a")), 11);
+        var response = await AskAsync<ProduceResponse>(KafkaRequests.Produce("t", 0, KafkaRequests.Batch("a")), 11);
 
         var partition = metadata.Topics[0].Partitions[0];
         Assert.Equal((2, 5), (partition.LeaderId, partition.LeaderEpoch));
-        Assert.Equal(2, answer.Responses[0].PartitionResponses[0].CurrentLeader!.LeaderId);
+        Assert.Equal(2, response.Responses[0].PartitionResponses[0].CurrentLeader!.LeaderId);
     }
 
     [Fact]
-    public async Task Questions_about_offsets_and_the_deletion_of_records_are_refused()
+    public async Task Offset_lookups_and_record_deletion_are_rejected()
     {
         var offsets = await AskAsync<ListOffsetsResponse>(new ListOffsetsRequest { Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -1 }] }] }, 5);
         var epochs = await AskAsync<OffsetForLeaderEpochResponse>(new OffsetForLeaderEpochRequest { Topics = [new() { Topic = "t", Partitions = [new()] }] }, 4);
@@ -94,7 +94,7 @@ public sealed class FollowerTests : KafkaKit
         var request = KafkaRequests.Fetch("t", 0, 7);
         request.RackId = rack;
 
-        var answer = AskAsync<FetchResponse>(request, 11);
+        var response = AskAsync<FetchResponse>(request, 11);
         if (isServed)
         {
             var fetch = _replica.ExpectMsg<Fetch>();
@@ -102,7 +102,7 @@ public sealed class FollowerTests : KafkaKit
             _replica.Reply(new Fetched(fetch.Id, null, new Offset(7), new Offset(7), Offset.Zero));
         }
 
-        Assert.Equal(isServed ? ErrorCode.None : ErrorCode.NotLeaderOrFollower, Error((await answer).Responses[0].Partitions[0].ErrorCode));
+        Assert.Equal(isServed ? ErrorCode.None : ErrorCode.NotLeaderOrFollower, Error((await response).Responses[0].Partitions[0].ErrorCode));
     }
 
     [Fact]

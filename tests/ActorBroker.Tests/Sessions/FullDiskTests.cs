@@ -13,7 +13,7 @@ public sealed class FullDiskTests
     private readonly FailingFiles _files = new() { Room = (Total, Total / 2) };
 
     [Fact]
-    public async Task Producers_are_refused_until_there_is_room_and_everything_else_goes_on()
+    public async Task Only_producers_are_rejected_until_space_is_freed()
     {
         using var folder = new TemporaryFolder();
         await using var node = await StartAsync(folder);
@@ -43,7 +43,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
-    public async Task Akka_applications_are_told_to_try_again()
+    public async Task Gateway_clients_get_a_retriable_error()
     {
         using var folder = new TemporaryFolder();
         _files.Room = (Total, 0);
@@ -57,7 +57,7 @@ public sealed class FullDiskTests
     }
 
     [Fact]
-    public async Task Without_a_mark_a_node_goes_on_until_the_disk_is_full()
+    public async Task Without_a_threshold_a_node_writes_until_the_disk_is_full()
     {
         using var folder = new TemporaryFolder();
         _files.Room = (Total, 1);

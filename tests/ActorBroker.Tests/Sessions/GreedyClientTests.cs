@@ -4,7 +4,7 @@ using ActorBroker.Tests.Support;
 namespace ActorBroker.Tests.Sessions;
 
 /// <summary>Runs alone, because it measures the memory of the whole process.</summary>
-[Collection(nameof(SleepScaleTests))]
+[Collection(nameof(PassivationScaleTests))]
 public sealed class GreedyClientTests
 {
     [Fact]
@@ -22,7 +22,7 @@ public sealed class GreedyClientTests
         // 150 responses of 4 MB would take 600 MB if all were built.
         for (var i = 0; i < 150; i++)
         {
-            await greedy.SendAsync(KafkaRequests.Fetch("feed", 0, 0, partitionMaxBytes: 4_000_000), 11, expectAnswer: false);
+            await greedy.SendAsync(KafkaRequests.Fetch("feed", 0, 0, partitionMaxBytes: 4_000_000), 11, expectResponse: false);
         }
 
         await using var polite = await KafkaClient.ConnectAsync(node);

@@ -28,7 +28,7 @@ public sealed class HostileInputTests : IAsyncLifetime
     [InlineData("0000000a0003ffff00000001ffff0000")]      // Metadata in a negative version
     [InlineData("0000000e0003000100000001ffff7fffffff")]  // Metadata with two billion topics
     [InlineData("474554202f20485454502f312e310d0a0d0a")]  // a web browser
-    public async Task Such_bytes_close_the_connection_and_nothing_else(string hex)
+    public async Task Malformed_bytes_close_only_their_connection(string hex)
     {
         await using (var hostile = await KafkaClient.ConnectAsync(_node))
         {
@@ -129,7 +129,7 @@ public sealed class HostileInputTests : IAsyncLifetime
     [Theory]
     [InlineData((short)2)]
     [InlineData((short)-2)]
-    public async Task Acks_that_do_not_exist_are_refused(short acks)
+    public async Task Invalid_acks_value_is_rejected(short acks)
     {
         await using var client = await KafkaClient.ConnectAsync(_node);
         await client.CreateTopicAsync($"acks{acks}".Replace("-", "minus", StringComparison.Ordinal));
@@ -141,7 +141,7 @@ public sealed class HostileInputTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_that_sends_half_a_frame_and_leaves_is_forgotten()
+    public async Task Client_that_disconnects_mid_frame_is_cleaned_up()
     {
         for (var i = 0; i < 20; i++)
         {

@@ -17,7 +17,7 @@ public sealed class LimitTests
         await using var deaf = await KafkaClient.ConnectAsync(node);
         for (var i = 0; i < 400; i++)
         {
-            await deaf.SendAsync(KafkaRequests.Fetch("feed", 0, 0), 11, expectAnswer: false);
+            await deaf.SendAsync(KafkaRequests.Fetch("feed", 0, 0), 11, expectResponse: false);
         }
 
         // More than the limit and the sockets hold: the rest is read only after the stalled client is closed.
@@ -31,7 +31,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task Fetches_of_many_partitions_end_although_there_is_room_for_few()
+    public async Task Fetches_of_many_partitions_complete_with_memory_for_only_a_few()
     {
         await using var node = await StartAsync("reply-bytes-total-max=1m");
         await using var writer = await KafkaClient.ConnectAsync(node);
@@ -49,7 +49,7 @@ public sealed class LimitTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2_000)]
-    public async Task A_partition_with_records_is_read_although_those_before_it_could_fill_the_answer(int minBytes)
+    public async Task Partition_with_records_is_read_although_earlier_ones_could_fill_the_response(int minBytes)
     {
         await using var node = await StartAsync("fetch-bytes-max=64k");
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -62,7 +62,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task A_partition_that_gets_records_answers_a_fetch_that_waits_for_more_than_an_answer_holds()
+    public async Task New_records_complete_a_waiting_fetch_whose_partitions_could_exceed_the_response_limit()
     {
         await using var node = await StartAsync("fetch-bytes-max=64k");
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -76,7 +76,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task One_answer_holds_no_more_than_its_limit_but_for_a_single_batch()
+    public async Task Response_stays_within_its_limit_except_for_a_single_batch()
     {
         await using var node = await StartAsync("fetch-bytes-max=250k");
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -112,7 +112,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task A_large_request_that_does_not_produce_is_refused_before_it_is_there()
+    public async Task Large_non_produce_request_is_rejected_before_it_is_received()
     {
         await using var node = await StartAsync("command-bytes-max=1k");
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -123,7 +123,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task One_address_too_many_is_refused_and_may_come_again()
+    public async Task Connection_beyond_the_per_address_limit_is_rejected_and_can_retry()
     {
         await using var node = await StartAsync("connections-per-address-max=1");
         await using (var first = await KafkaClient.ConnectAsync(node))
@@ -152,7 +152,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task Producers_with_more_than_the_total_all_get_through()
+    public async Task Producers_that_together_exceed_the_memory_limit_all_succeed()
     {
         await using var node = await StartAsync("in-flight-bytes-total-max=1m");
         await using var admin = await KafkaClient.ConnectAsync(node);
@@ -179,8 +179,8 @@ public sealed class LimitTests
             MaxBytes = maxBytes,
             Topics = [new() { Topic = "t", Partitions = [.. Enumerable.Range(0, 6).Select(number => new FetchRequest.FetchPartition { Partition = number, PartitionMaxBytes = 1 << 20 })] }],
         };
-        var answer = await client.AskAsync<FetchResponse>(request, 11);
-        return [.. answer.Responses[0].Partitions.Where(partition => partition.Records is { Length: > 0 }).Select(partition => partition.PartitionIndex)];
+        var response = await client.AskAsync<FetchResponse>(request, 11);
+        return [.. response.Responses[0].Partitions.Where(partition => partition.Records is { Length: > 0 }).Select(partition => partition.PartitionIndex)];
     }
 
     private static async Task ReadAllAsync(BrokerNode node)

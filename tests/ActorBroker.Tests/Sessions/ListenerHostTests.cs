@@ -14,7 +14,7 @@ public sealed class ListenerHostTests
     [InlineData("::", "port = 9094", "::", null)]
     [InlineData("127.0.0.1", "host = \"0.0.0.0\"", "0.0.0.0", null)]
     [InlineData("0.0.0.0", "host = \"127.0.0.1\"", "127.0.0.1", null)]
-    public void A_listener_without_a_host_never_binds_more_than_the_first_in_silence(
+    public void Listener_without_a_host_never_silently_binds_more_than_the_first(
         string first, string added, string bound, string? warning)
     {
         var listener = Added($$"""broker.kafka { host = "{{first}}", listeners.added { {{added}} } }""");

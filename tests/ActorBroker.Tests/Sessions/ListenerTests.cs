@@ -19,7 +19,7 @@ public sealed class ListenerTests
     [InlineData("", true, true)]
     [InlineData("\"[::1]\"", false, true)]
     [InlineData("localhost", true, null)]
-    public async Task Clients_of_both_families_find_their_way_back(string host, bool isForIPv4, bool? isForIPv6)
+    public async Task IPv4_and_IPv6_clients_get_a_reachable_address(string host, bool isForIPv4, bool? isForIPv6)
     {
         Skip.If(isForIPv6 == true && !Socket.OSSupportsIPv6, "needs IPv6: switch it on for this machine");
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = [$"broker.kafka.host={host}"] });
@@ -38,7 +38,7 @@ public sealed class ListenerTests
     }
 
     [Fact]
-    public async Task Who_comes_from_outside_is_told_addresses_of_outside()
+    public async Task External_client_gets_external_addresses()
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions
         {
@@ -56,15 +56,15 @@ public sealed class ListenerTests
         Assert.Equal(["broker-1:" + node.KafkaPort, "outside=broker-1.example.com:19094"], node.Advertised.Take(2).Select(address => address.ToString()));
         await using var inside = await KafkaClient.ConnectAsync(node);
         await inside.CreateTopicAsync("t");
-        Assert.Equal(("broker-1", node.KafkaPort), await ToldAsync(inside));
+        Assert.Equal(("broker-1", node.KafkaPort), await AdvertisedAsync(inside));
         var local = node.Advertised.Single(address => address.Listener == "local");
         await using var client = await KafkaClient.ConnectAsync(local.Host, local.Port);
-        Assert.Equal((local.Host, local.Port), await ToldAsync(client));
+        Assert.Equal((local.Host, local.Port), await AdvertisedAsync(client));
         Assert.Equal(0, await client.ProduceAsync("t", 0, "x"));
     }
 
     [Fact]
-    public async Task A_node_that_listens_for_the_others_on_all_addresses_tells_them_its_name()
+    public async Task Node_bound_to_all_addresses_advertises_its_host_name_to_peers()
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["akka.remote.dot-netty.tcp.hostname=0.0.0.0"] });
         Assert.DoesNotContain("0.0.0.0", node.AkkaAddress, StringComparison.Ordinal);
@@ -83,19 +83,19 @@ public sealed class ListenerTests
     [InlineData("broker.kafka.listeners.outside={ prot = 1 }", "broker.kafka.listeners.outside.prot is unknown")]
     [InlineData("broker.kafka.listeners.outside={ port = http }", "broker.kafka.listeners.outside.port = http is not a whole number")]
     [InlineData("broker.kafka.host=no.such.host.invalid", "cannot listen for Kafka clients on no.such.host.invalid:0")]
-    public async Task An_address_that_cannot_be_is_named(string setting, string message)
+    public async Task Invalid_address_is_reported(string setting, string message)
     {
         var refusal = await Assert.ThrowsAsync<NodeStartException>(() => BrokerNode.StartAsync(new BrokerNodeOptions { Set = [setting] }));
         Assert.Contains(message, refusal.Message, StringComparison.Ordinal);
     }
 
     /// <summary>The advertised address, which must be the same in every response.</summary>
-    private static async Task<(string Host, int Port)> ToldAsync(KafkaClient client)
+    private static async Task<(string Host, int Port)> AdvertisedAsync(KafkaClient client)
     {
         var metadata = Assert.Single((await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = null }, 12)).Brokers);
         var cluster = Assert.Single((await client.AskAsync<DescribeClusterResponse>(new DescribeClusterRequest { EndpointType = 1 }, 1)).Brokers);
         var coordinator = await Eventually.GetAsync(
-            () => client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g" }, 3), answer => answer.ErrorCode == 0, TimeSpan.FromSeconds(30));
+            () => client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "g" }, 3), response => response.ErrorCode == 0, TimeSpan.FromSeconds(30));
         Assert.Equal((metadata.Host, metadata.Port), (cluster.Host, cluster.Port));
         Assert.Equal((metadata.Host, metadata.Port), (coordinator.Host, coordinator.Port));
         return (metadata.Host, metadata.Port);

@@ -29,14 +29,14 @@ public sealed class LongStringTests : KafkaKit
 
     [Theory]
     [MemberData(nameof(Requests))]
-    public async Task A_string_that_is_too_long_is_refused_at_once_whatever_it_is(IRequest request, short version)
+    public async Task Overlong_string_is_rejected_immediately_in_any_field(IRequest request, short version)
     {
         Topic("__consumer_offsets");
-        var answer = await AskAsync<IResponse>(request, version);
+        var response = await AskAsync<IResponse>(request, version);
 
-        Assert.Contains(ErrorCode.InvalidRequest, MessageValues.Of(answer, "ErrorCode").Select(error => (ErrorCode)(short)error));
+        Assert.Contains(ErrorCode.InvalidRequest, MessageValues.Of(response, "ErrorCode").Select(error => (ErrorCode)(short)error));
         Assert.All(
-            MessageValues.Of(answer, "ErrorMessage").Except([""]),    // not every version has this field
+            MessageValues.Of(response, "ErrorMessage").Except([""]),    // not every version has this field
             message => Assert.Equal("it has a string of 40000 bytes; the limit is 30000", message));
         ExpectNothing(Groups);
         ExpectNothing(Controller);
@@ -44,7 +44,7 @@ public sealed class LongStringTests : KafkaKit
 
     /// <summary>The stored member id is derived from it.</summary>
     [Fact]
-    public async Task A_client_id_is_such_a_string()
+    public async Task Overlong_client_id_is_rejected()
     {
         var client = Connect();
         client.ClientId = new string('c', 30_001);
@@ -54,7 +54,7 @@ public sealed class LongStringTests : KafkaKit
 
     /// <summary>librdkafka sends such names in versions that cannot hold them.</summary>
     [Fact]
-    public void The_refusal_fits_into_old_versions()
+    public void Error_response_fits_old_versions()
     {
         using var writer = new WireWriter();
         MessageShape.Refuse(new TxnOffsetCommitRequest { Topics = [new() { Name = TooLong, Partitions = [new()] }] }, ErrorCode.InvalidRequest, "too long").Write(writer, 2);

@@ -96,17 +96,17 @@ public sealed class OffsetTests
 
     private static async Task<(long Offset, long Timestamp)> OffsetAsync(KafkaClient client, long timestamp, short version)
     {
-        var answer = (await client.AskAsync<ListOffsetsResponse>(
+        var response = (await client.AskAsync<ListOffsetsResponse>(
             new ListOffsetsRequest { ReplicaId = -1, Topics = [new() { Name = "t", Partitions = [new() { Timestamp = timestamp }] }] }, version)).Topics[0].Partitions[0];
-        Assert.Equal(ErrorCode.None, (ErrorCode)answer.ErrorCode);
-        return (answer.Offset, answer.Timestamp);
+        Assert.Equal(ErrorCode.None, (ErrorCode)response.ErrorCode);
+        return (response.Offset, response.Timestamp);
     }
 
     private static async Task<(ErrorCode Error, long LowWatermark)> DeleteAsync(KafkaClient client, long before)
     {
-        var answer = (await client.AskAsync<DeleteRecordsResponse>(
+        var response = (await client.AskAsync<DeleteRecordsResponse>(
             new DeleteRecordsRequest { TimeoutMs = 10_000, Topics = [new() { Name = "t", Partitions = [new() { Offset = before }] }] }, 2)).Topics[0].Partitions[0];
-        return ((ErrorCode)answer.ErrorCode, answer.LowWatermark);
+        return ((ErrorCode)response.ErrorCode, response.LowWatermark);
     }
 
     private static async Task<ErrorCode> FetchErrorAsync(KafkaClient client, long offset) =>
@@ -114,8 +114,8 @@ public sealed class OffsetTests
 
     private static async Task<(ErrorCode Error, int Epoch, long End)> EpochEndAsync(KafkaClient client, int epoch, int current = -1)
     {
-        var answer = (await client.AskAsync<OffsetForLeaderEpochResponse>(
+        var response = (await client.AskAsync<OffsetForLeaderEpochResponse>(
             new OffsetForLeaderEpochRequest { Topics = [new() { Topic = "t", Partitions = [new() { CurrentLeaderEpoch = current, LeaderEpoch = epoch }] }] }, 4)).Topics[0].Partitions[0];
-        return ((ErrorCode)answer.ErrorCode, answer.LeaderEpoch, answer.EndOffset);
+        return ((ErrorCode)response.ErrorCode, response.LeaderEpoch, response.EndOffset);
     }
 }

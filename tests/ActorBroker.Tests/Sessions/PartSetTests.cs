@@ -5,7 +5,7 @@ namespace ActorBroker.Tests.Sessions;
 public sealed class PartSetTests
 {
     [Fact]
-    public void It_holds_each_part_once_however_many_there_are()
+    public void Set_holds_each_part_once_at_any_size()
     {
         var set = default(PartSet);
         var model = new HashSet<int>();
@@ -30,7 +30,7 @@ public sealed class PartSetTests
     }
 
     [Fact]
-    public void A_part_that_is_not_there_cannot_be_removed()
+    public void Absent_part_cannot_be_removed()
     {
         var set = default(PartSet);
         Assert.False(set.Remove(0));

@@ -27,7 +27,7 @@ public sealed class PeerSessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Clients_are_not_told_of_the_requests_of_nodes()
+    public async Task Peer_APIs_are_not_advertised_to_clients()
     {
         await using var client = await KafkaClient.ConnectAsync(_node);
 
@@ -37,14 +37,14 @@ public sealed class PeerSessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Messages_of_somebody_who_has_proved_nothing_end_the_connection()
+    public async Task Peer_messages_before_authentication_close_the_connection()
     {
         await using var client = await KafkaClient.ConnectAsync(_node);
 
         await client.SendAsync(new PeerMessagesRequest { Messages = [new() { Kind = "rejected", Body = new byte[4] }] }, 0);
 
         await client.ExpectClosedAsync();
-        await AssertToldAsync("peer messages from a connection that has not authenticated as a node");
+        await AssertLoggedAsync("peer messages from a connection that has not authenticated as a node");
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class PeerSessionTests : IAsyncLifetime
         await client.SendAsync(new PeerProofRequest { Proof = hello.Proof }, 0);
 
         await client.ExpectClosedAsync();
-        await AssertToldAsync("it failed to authenticate as a node of this cluster");
+        await AssertLoggedAsync("it failed to authenticate as a node of this cluster");
     }
 
     [Fact]
@@ -67,9 +67,9 @@ public sealed class PeerSessionTests : IAsyncLifetime
         await client.SendAsync(new PeerHelloRequest { From = 3, To = _node.NodeId + 1, Nonce = new byte[PeerKey.Bytes] }, 0);
 
         await client.ExpectClosedAsync();
-        await AssertToldAsync($"a link to node {_node.NodeId + 1}, and this is node {_node.NodeId}");
+        await AssertLoggedAsync($"a link to node {_node.NodeId + 1}, and this is node {_node.NodeId}");
     }
 
-    private async Task AssertToldAsync(string why) =>
+    private async Task AssertLoggedAsync(string why) =>
         Assert.EndsWith($"connection closed: {why}", ((Warning)await _log.ReceiveAsync(TimeSpan.FromSeconds(30))).Message.ToString(), StringComparison.Ordinal);
 }

@@ -7,7 +7,7 @@ namespace ActorBroker.Tests.Sessions;
 public sealed class ProduceFetchTests
 {
     [Fact]
-    public async Task What_is_produced_is_consumed_in_order()
+    public async Task Produced_records_are_consumed_in_order()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -22,7 +22,7 @@ public sealed class ProduceFetchTests
     }
 
     [Fact]
-    public async Task Records_and_topics_are_there_after_a_clean_restart()
+    public async Task Records_and_topics_survive_a_clean_restart()
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { DataFolder = folder.Path };
@@ -59,7 +59,7 @@ public sealed class ProduceFetchTests
     }
 
     [Fact]
-    public async Task A_fetch_that_waits_for_more_than_comes_is_answered_with_what_there_is()
+    public async Task Fetch_below_min_bytes_returns_the_available_records_after_its_wait()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -100,14 +100,14 @@ public sealed class ProduceFetchTests
 
         var response = await client.AskAsync<FetchResponse>(KafkaRequests.Fetch("short", 0, offset), 11);
 
-        var answer = response.Responses[0].Partitions[0];
-        Assert.Equal(expected, (ErrorCode)answer.ErrorCode);
-        Assert.Equal(0, answer.Records!.Value.Length);
+        var reply = response.Responses[0].Partitions[0];
+        Assert.Equal(expected, (ErrorCode)reply.ErrorCode);
+        Assert.Equal(0, reply.Records!.Value.Length);
     }
 
     /// <summary>As when a partition gets its leader between the two batches. If the second were accepted, the first would stay out of order, which clients treat as already written.</summary>
     [Fact]
-    public async Task The_batch_behind_a_producers_first_one_waits_until_that_one_is_written()
+    public async Task Second_batch_of_a_producer_waits_until_the_first_is_written()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -121,13 +121,13 @@ public sealed class ProduceFetchTests
 
         async Task<(ErrorCode, long)> SendAsync(long producer, int sequence)
         {
-            var answer = (await client.AskAsync<ProduceResponse>(KafkaRequests.Produce("new", 0, KafkaRequests.IdempotentBatch(producer, sequence, "v")), 9)).Responses[0].PartitionResponses[0];
-            return ((ErrorCode)answer.ErrorCode, answer.BaseOffset);
+            var response = (await client.AskAsync<ProduceResponse>(KafkaRequests.Produce("new", 0, KafkaRequests.IdempotentBatch(producer, sequence, "v")), 9)).Responses[0].PartitionResponses[0];
+            return ((ErrorCode)response.ErrorCode, response.BaseOffset);
         }
     }
 
     [Fact]
-    public async Task A_batch_sent_twice_by_an_idempotent_producer_is_there_once()
+    public async Task Duplicate_batch_of_an_idempotent_producer_is_stored_once()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -147,7 +147,7 @@ public sealed class ProduceFetchTests
     }
 
     [Fact]
-    public async Task Many_requests_in_flight_are_answered_in_their_order()
+    public async Task Pipelined_requests_get_responses_in_order()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -170,13 +170,13 @@ public sealed class ProduceFetchTests
     }
 
     [Fact]
-    public async Task Acks_zero_has_no_answer_and_the_next_request_has_its_own()
+    public async Task Acks_zero_gets_no_response_and_the_next_request_gets_its_own()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
         await client.CreateTopicAsync("quiet");
 
-        await client.SendAsync(KafkaRequests.Produce("quiet", 0, KafkaRequests.Batch("one"), acks: 0), 9, expectAnswer: false);
+        await client.SendAsync(KafkaRequests.Produce("quiet", 0, KafkaRequests.Batch("one"), acks: 0), 9, expectResponse: false);
 
         Assert.Equal(1, await client.ProduceAsync("quiet", 0, "two"));
     }
@@ -187,13 +187,13 @@ public sealed class ProduceFetchTests
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
 
-        await client.SendAsync(KafkaRequests.Produce("nowhere", 0, KafkaRequests.Batch("one"), acks: 0), 9, expectAnswer: false);
+        await client.SendAsync(KafkaRequests.Produce("nowhere", 0, KafkaRequests.Batch("one"), acks: 0), 9, expectResponse: false);
 
         await client.ExpectClosedAsync();
     }
 
     [Fact]
-    public async Task Flush_before_ack_answers_many_waiting_producers()
+    public async Task Flush_before_ack_acknowledges_many_waiting_producers()
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.log.flush-policy=before-ack"] });
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -212,13 +212,13 @@ public sealed class ProduceFetchTests
     }
 
     [Fact]
-    public async Task Records_in_the_brokers_own_topics_are_refused()
+    public async Task Producing_to_internal_topics_is_rejected()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
 
-        var answer = await client.ProduceBatchAsync("__consumer_offsets", 0, KafkaRequests.Batch("x"));
+        var response = await client.ProduceBatchAsync("__consumer_offsets", 0, KafkaRequests.Batch("x"));
 
-        Assert.Equal(ErrorCode.InvalidTopicException, (ErrorCode)answer.ErrorCode);
+        Assert.Equal(ErrorCode.InvalidTopicException, (ErrorCode)response.ErrorCode);
     }
 }

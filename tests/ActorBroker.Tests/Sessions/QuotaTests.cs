@@ -15,7 +15,7 @@ public sealed class QuotaTests
 
     /// <summary>What <c>kafka-configs --alter</c> and <c>--describe</c> send for clients and ips, with and without a name.</summary>
     [Fact]
-    public async Task Quotas_are_set_found_by_all_filters_and_outlive_the_node()
+    public async Task Quotas_are_set_found_by_every_filter_and_survive_a_restart()
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { DataFolder = folder.Path };
@@ -57,12 +57,12 @@ public sealed class QuotaTests
             ValidateOnly = true,
         };
 
-        var answers = (await client.AskAsync<AlterClientQuotasResponse>(request, 1)).Entries;
+        var responses = (await client.AskAsync<AlterClientQuotasResponse>(request, 1)).Entries;
 
-        Assert.Equal([ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.None], answers.Select(answer => (ErrorCode)answer.ErrorCode));
-        Assert.Contains("a user, a client-id, both together, or an ip", answers[0].ErrorMessage, StringComparison.Ordinal);
-        Assert.Equal(["user", QuotaEntity.Ip], answers[0].Entity.Select(entity => entity.EntityType));
-        Assert.Null(answers[4].ErrorMessage);
+        Assert.Equal([ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.InvalidRequest, ErrorCode.None], responses.Select(response => (ErrorCode)response.ErrorCode));
+        Assert.Contains("a user, a client-id, both together, or an ip", responses[0].ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(["user", QuotaEntity.Ip], responses[0].Entity.Select(entity => entity.EntityType));
+        Assert.Null(responses[4].ErrorMessage);
         Assert.Empty(node.Metadata.Current.Quotas);
         foreach (var filter in new (string, sbyte, string?)[] { ("ip", 3, null), ("ip", Exact, null), ("ip", Any, "x") })
         {
@@ -73,7 +73,7 @@ public sealed class QuotaTests
     }
 
     [Fact]
-    public async Task A_consumer_that_has_had_too_much_gets_nothing_and_is_told_to_wait()
+    public async Task Consumer_over_quota_gets_an_empty_response_with_a_throttle_time()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var first = await KafkaClient.ConnectAsync(node);
@@ -134,7 +134,7 @@ public sealed class QuotaTests
 
     private static async Task<string?> AlterAsync(KafkaClient client, Entity entity, params (string Key, double? Limit)[] changes)
     {
-        var answer = await client.AskAsync<AlterClientQuotasResponse>(
+        var response = await client.AskAsync<AlterClientQuotasResponse>(
             new AlterClientQuotasRequest
             {
                 Entries =
@@ -147,7 +147,7 @@ public sealed class QuotaTests
                 ],
             },
             1);
-        return answer.Entries[0].ErrorMessage;
+        return response.Entries[0].ErrorMessage;
     }
 
     private static Task<DescribeClientQuotasResponse> DescribeAsync(KafkaClient client, bool strict, params (string Type, sbyte Match, string? Name)[] filter) =>

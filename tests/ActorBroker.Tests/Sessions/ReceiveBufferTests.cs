@@ -14,7 +14,7 @@ public sealed class ReceiveBufferTests : TestKit
     private readonly SharedLimit _total = new(1 << 20, room: 1, mayExceed: true);
 
     [Fact]
-    public void Memory_is_counted_as_it_grows_and_given_back()
+    public void Memory_is_counted_as_it_grows_and_then_released()
     {
         var (buffer, _, _) = New();
         Assert.Equal((false, 0L), (buffer.HoldsMemory, _total.Used));
@@ -38,7 +38,7 @@ public sealed class ReceiveBufferTests : TestKit
         var (large, turn, probe) = New();
         Assert.False(TryFill(large, Frame(17_000)));
         turn.Queue();
-        probe.ExpectMsg<RoomFree>();
+        probe.ExpectMsg<MemoryAvailable>();
         Assert.True(large.MakeRoom());
         Assert.True(turn.IsOn);
         large.Release();
@@ -46,7 +46,7 @@ public sealed class ReceiveBufferTests : TestKit
     }
 
     [Fact]
-    public void A_turn_ends_with_its_request_whatever_follows_that()
+    public void Turn_ends_with_its_request_whatever_follows()
     {
         _total.Take(1 << 20);
         var (large, turn, _) = New();
@@ -64,7 +64,7 @@ public sealed class ReceiveBufferTests : TestKit
     }
 
     [Fact]
-    public void The_memory_of_a_large_request_goes_when_it_was_taken()
+    public void Memory_of_a_large_request_is_released_when_it_is_consumed()
     {
         var (buffer, _, _) = New();
         Fill(buffer, Frame(500_000));
@@ -91,7 +91,7 @@ public sealed class ReceiveBufferTests : TestKit
     }
 
     [Fact]
-    public void A_claim_alone_takes_no_memory()
+    public void Declared_length_alone_takes_no_memory()
     {
         var (buffer, _, _) = New();
         Fill(buffer, Frame(900_000).AsMemory(0, 4 << 10));
@@ -141,7 +141,7 @@ public sealed class ReceiveBufferTests : TestKit
     }
 
     [Fact]
-    public void What_a_request_is_can_be_told_from_its_first_bytes()
+    public void Request_type_is_known_from_its_first_bytes()
     {
         var (buffer, _, _) = New();
         var frame = Frame(100_000);

@@ -33,17 +33,17 @@ public sealed class RefusalTests : KafkaKit
     }
 
     [Fact]
-    public async Task A_client_that_wants_to_log_in_is_told_that_it_cannot()
+    public async Task SASL_attempt_is_rejected_when_authentication_is_off()
     {
-        var answer = await AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1);
-        Assert.Equal(ErrorCode.UnsupportedSaslMechanism, Error(answer.ErrorCode));
-        Assert.Empty(answer.Mechanisms);
+        var response = await AskAsync<SaslHandshakeResponse>(new SaslHandshakeRequest { Mechanism = "PLAIN" }, 1);
+        Assert.Equal(ErrorCode.UnsupportedSaslMechanism, Error(response.ErrorCode));
+        Assert.Empty(response.Mechanisms);
         ExpectLine("security.protocol=PLAINTEXT");
     }
 
     /// <summary>One client must not use up the log budget of the others.</summary>
     [Fact]
-    public async Task A_refusal_that_differs_only_in_numbers_is_told_once()
+    public async Task Rejections_that_differ_only_in_numbers_are_logged_once()
     {
         Topic("t");
         var client = Connect();
@@ -51,8 +51,8 @@ public sealed class RefusalTests : KafkaKit
         {
             var batch = new BatchWriter();
             batch.Add(DateTimeOffset.UtcNow.AddDays(days).ToUnixTimeMilliseconds(), NullableBytes.Null, "x"u8);
-            var answer = await client.AskAsync<ProduceResponse>(KafkaRequests.Produce("t", 0, batch.ToArray()), 9);
-            Assert.Equal(ErrorCode.InvalidTimestamp, Error(answer.Responses[0].PartitionResponses[0].ErrorCode));
+            var response = await client.AskAsync<ProduceResponse>(KafkaRequests.Produce("t", 0, batch.ToArray()), 9);
+            Assert.Equal(ErrorCode.InvalidTimestamp, Error(response.Responses[0].PartitionResponses[0].ErrorCode));
         }
 
         ExpectLine("Produce v9 refused");
@@ -60,30 +60,30 @@ public sealed class RefusalTests : KafkaKit
     }
 
     [Fact]
-    public async Task A_batch_of_a_transaction_without_its_id_is_refused_by_name()
+    public async Task Transactional_batch_without_a_transactional_id_is_rejected_by_name()
     {
         var partition = Topic("t");
         var batch = new BatchWriter { ProducerId = 1, ProducerEpoch = 0, BaseSequence = 0, IsTransactional = true }.With("a");
-        var answer = (await AskAsync<ProduceResponse>(KafkaRequests.Produce("t", 0, batch), 9)).Responses[0].PartitionResponses[0];
-        Assert.Equal(ErrorCode.InvalidTxnState, Error(answer.ErrorCode));
-        Assert.Contains("without a transactional id", answer.ErrorMessage, StringComparison.Ordinal);
+        var response = (await AskAsync<ProduceResponse>(KafkaRequests.Produce("t", 0, batch), 9)).Responses[0].PartitionResponses[0];
+        Assert.Equal(ErrorCode.InvalidTxnState, Error(response.ErrorCode));
+        Assert.Contains("without a transactional id", response.ErrorMessage, StringComparison.Ordinal);
         ExpectNothing(partition);
     }
 
     [Fact]
-    public async Task A_producer_that_others_have_shut_out_leaves_a_line_that_names_the_partition()
+    public async Task Fenced_producer_is_logged_with_the_partition()
     {
         var partition = Topic("t");
-        var answer = AskAsync<ProduceResponse>(KafkaRequests.Produce("t", 0, KafkaRequests.Batch("a")), 9);
+        var response = AskAsync<ProduceResponse>(KafkaRequests.Produce("t", 0, KafkaRequests.Batch("a")), 9);
         var append = partition.ExpectMsg<Append>();
         append.Batch.Dispose();
         partition.Reply(new AppendRefused(append.Id, AppendError.InvalidProducerEpoch, Offset.Zero));
-        await answer;
+        await response;
         ExpectLine("Produce v9 refused: t-0 InvalidProducerEpoch");
     }
 
     [Fact]
-    public async Task Old_record_formats_and_the_brokers_own_topics_leave_a_line()
+    public async Task Old_record_formats_and_writes_to_internal_topics_are_logged()
     {
         Assert.Equal(
             ErrorCode.UnsupportedVersion,
@@ -94,7 +94,7 @@ public sealed class RefusalTests : KafkaKit
     }
 
     [Fact]
-    public async Task What_the_controller_refuses_leaves_a_line_and_what_a_client_finds_out_by_asking_does_not()
+    public async Task Controller_rejections_are_logged_and_existence_checks_are_not()
     {
         var exists = AskAsync<CreateTopicsResponse>(new CreateTopicsRequest { Topics = [new() { Name = "t" }], TimeoutMs = 1000 }, 5);
         Controller.Reply(new ControllerRefused(Controller.ExpectMsg<CreateTopic>().Id, ControllerError.TopicExists, "t exists"));
@@ -106,7 +106,7 @@ public sealed class RefusalTests : KafkaKit
     }
 
     [Fact]
-    public async Task Requests_that_only_look_are_answered_truthfully_there_is_nothing()
+    public async Task Describe_requests_return_empty_results()
     {
         Assert.Empty((await AskAsync<DescribeClientQuotasResponse>(new DescribeClientQuotasRequest(), 1)).Entries!);
         Assert.Empty((await AskAsync<DescribeUserScramCredentialsResponse>(new DescribeUserScramCredentialsRequest { Users = null }, 0)).Results);
@@ -117,36 +117,36 @@ public sealed class RefusalTests : KafkaKit
 
     /// <summary>For every request type, the operator finds the reason in the log.</summary>
     [Fact]
-    public async Task Every_request_that_is_wrong_or_not_served_leaves_a_line()
+    public async Task Every_invalid_or_unsupported_request_is_logged()
     {
         Topic("t");
-        await TellsAsync<DescribeAclsResponse>(new DescribeAclsRequest(), 2, "DescribeAcls v2 refused: resource type 0");
-        await TellsAsync<DescribeConfigsResponse>(new DescribeConfigsRequest { Resources = [new() { ResourceType = 16 }] }, 4, "DescribeConfigs v4 refused: this broker does not accept client metrics");
-        await TellsAsync<DescribeClusterResponse>(new DescribeClusterRequest { EndpointType = 2 }, 1, "DescribeCluster v1 refused: only broker endpoints");
-        await TellsAsync<ElectLeadersResponse>(new ElectLeadersRequest { ElectionType = 7 }, 2, "ElectLeaders v2 refused: there is no election of type 7");
+        await ExpectLoggedAsync<DescribeAclsResponse>(new DescribeAclsRequest(), 2, "DescribeAcls v2 refused: resource type 0");
+        await ExpectLoggedAsync<DescribeConfigsResponse>(new DescribeConfigsRequest { Resources = [new() { ResourceType = 16 }] }, 4, "DescribeConfigs v4 refused: this broker does not accept client metrics");
+        await ExpectLoggedAsync<DescribeClusterResponse>(new DescribeClusterRequest { EndpointType = 2 }, 1, "DescribeCluster v1 refused: only broker endpoints");
+        await ExpectLoggedAsync<ElectLeadersResponse>(new ElectLeadersRequest { ElectionType = 7 }, 2, "ElectLeaders v2 refused: there is no election of type 7");
     }
 
     [Fact]
-    public async Task A_wrong_part_of_a_request_leaves_a_line()
+    public async Task Invalid_part_of_a_request_is_logged()
     {
         Topic("t");
-        await TellsAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = ["__consumer_offsets"] }, 5, "DeleteTopics v5 refused: __consumer_offsets is an internal topic");
-        await TellsAsync<DeleteRecordsResponse>(
+        await ExpectLoggedAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { TopicNames = ["__consumer_offsets"] }, 5, "DeleteTopics v5 refused: __consumer_offsets is an internal topic");
+        await ExpectLoggedAsync<DeleteRecordsResponse>(
             new DeleteRecordsRequest { Topics = [new() { Name = "__consumer_offsets", Partitions = [new()] }] }, 2, "DeleteRecords v2 refused: __consumer_offsets is an internal topic");
         Topic("compacted");
         Reroute("compacted", route => route with { Settings = route.Settings with { CleanupPolicy = CleanupPolicy.Compact } });
-        await TellsAsync<DeleteRecordsResponse>(
+        await ExpectLoggedAsync<DeleteRecordsResponse>(
             new DeleteRecordsRequest { Topics = [new() { Name = "compacted", Partitions = [new()] }] }, 2,
             "DeleteRecords v2 refused: compacted keeps the last record of each key: its cleanup.policy has no delete");
-        await TellsAsync<ListOffsetsResponse>(
+        await ExpectLoggedAsync<ListOffsetsResponse>(
             new ListOffsetsRequest { Topics = [new() { Name = "t", Partitions = [new() { Timestamp = -99 }] }] }, 7, "ListOffsets v7 refused: t-0: unsupported timestamp -99");
-        await TellsAsync<AlterPartitionReassignmentsResponse>(
+        await ExpectLoggedAsync<AlterPartitionReassignmentsResponse>(
             new AlterPartitionReassignmentsRequest { Topics = [new() { Name = "t", Partitions = [new() { Replicas = [] }] }] }, 0, "AlterPartitionReassignments v0 refused: t-0: a partition needs at least one replica");
-        await TellsAsync<HeartbeatResponse>(new HeartbeatRequest { GroupId = "" }, 4, "Heartbeat v4 refused: it names no group");
+        await ExpectLoggedAsync<HeartbeatResponse>(new HeartbeatRequest { GroupId = "" }, 4, "Heartbeat v4 refused: it names no group");
     }
 
     [Fact]
-    public async Task A_position_that_is_not_stored_leaves_a_line()
+    public async Task Failed_offset_commit_is_logged()
     {
         var commit = AskAsync<OffsetCommitResponse>(new OffsetCommitRequest { GroupId = "g", Topics = [new() { Name = "t", Partitions = [new()] }] }, 8);
         Groups.Reply(new OffsetsCommitted(Groups.ExpectMsg<CommitOffsets>().Id, [GroupError.MetadataTooLarge]));
@@ -160,13 +160,13 @@ public sealed class RefusalTests : KafkaKit
     [InlineData(new byte[] { 0x7f, 0, 0, 0, 0 }, "a request of 2130706432 bytes; the limit is 104857600")]
     [InlineData(new byte[] { 0, 0, 0, 12, 0, 1, 0, 3, 0, 0, 0, 9, 0, 2, 0x6d, 0x79 }, "test (my): connection closed: Fetch v3: versions 4 to 17 are served")]
     [InlineData(new byte[] { 0, 0, 0, 12, 0, 99, 0, 3, 0, 0, 0, 9, 0, 2, 0x6d, 0x1b }, "test (m?): connection closed: request 99 (99) v3 is not served here")]
-    public void A_connection_that_has_to_be_closed_leaves_its_reason(byte[] sent, string line)
+    public void Forced_disconnect_is_logged_with_its_reason(byte[] sent, string line)
     {
         Connect().Send(sent);
         ExpectLine(line);
     }
 
-    private async Task TellsAsync<TResponse>(IRequest request, short version, string line) where TResponse : class, IResponse
+    private async Task ExpectLoggedAsync<TResponse>(IRequest request, short version, string line) where TResponse : class, IResponse
     {
         await AskAsync<TResponse>(request, version);
         ExpectLine(line);

@@ -15,7 +15,7 @@ public sealed class ReplicaAdminTests : KafkaKit
     private const sbyte Unclean = 1;
 
     [Fact]
-    public async Task A_partition_that_its_preferred_leader_leads_or_cannot_lead_needs_no_election()
+    public async Task No_election_runs_if_the_preferred_leader_leads_or_is_unavailable()
     {
         Lead("t", 1, 3);
         var request = new ElectLeadersRequest { ElectionType = Preferred, TopicPartitions = [new() { Topic = "t", Partitions = [0, 1, 2] }, new() { Topic = "none", Partitions = [0] }] };
@@ -24,7 +24,7 @@ public sealed class ReplicaAdminTests : KafkaKit
     }
 
     [Fact]
-    public async Task Of_all_partitions_those_are_told_that_are_not_led_as_they_shall_be()
+    public async Task Election_for_all_partitions_reports_those_with_a_non_preferred_leader()
     {
         Lead("a", 1, 2);
         Lead("b", 1, 3);
@@ -32,7 +32,7 @@ public sealed class ReplicaAdminTests : KafkaKit
     }
 
     [Fact]
-    public async Task Preferred_leaders_are_elected_where_they_could_lead()
+    public async Task Eligible_preferred_leaders_are_elected()
     {
         Lead("t", 1, 1, 1);
         Change("t", 0, partition => partition with { Replicas = [new(2), new(1)] });
@@ -50,22 +50,22 @@ public sealed class ReplicaAdminTests : KafkaKit
     [InlineData("1,2,3", null)]
     [InlineData("1,3", ErrorCode.None)]
     [InlineData("3", ErrorCode.EligibleLeadersNotAvailable)]
-    public async Task Without_most_of_its_replicas_a_partition_goes_on_when_somebody_asks_for_it(string replicas, ErrorCode? answer)
+    public async Task Unclean_election_recovers_a_partition_without_a_majority(string replicas, ErrorCode? response)
     {
         Lead("t", 1);
         Change("t", 0, partition => partition with { Replicas = [.. replicas.Split(',').Select(node => new NodeId(int.Parse(node)))] });
         var asked = AskAsync<ElectLeadersResponse>(new ElectLeadersRequest { ElectionType = Unclean, TopicPartitions = [new() { Topic = "t", Partitions = [0] }] }, 2);
-        if (answer is { } error)
+        if (response is { } error)
         {
             var command = Controller.ExpectMsg<ElectRemaining>();
             Controller.Reply(new MovesPlanned(command.Id, [error == ErrorCode.None ? null : new MoveRefusal(ControllerError.NoReplicaLeft, "none is there")]));
         }
 
-        Assert.Equal([$"t-0 {answer ?? ErrorCode.ElectionNotNeeded}"], Results(await asked));
+        Assert.Equal([$"t-0 {response ?? ErrorCode.ElectionNotNeeded}"], Results(await asked));
     }
 
     [Fact]
-    public async Task A_node_is_forgotten_and_its_data_only_if_the_request_says_so()
+    public async Task Unregistering_a_node_drops_its_data_only_if_requested()
     {
         var asked = AskAsync<UnregisterBrokerResponse>(new UnregisterBrokerRequest { BrokerId = 3 }, 0);
         var command = Controller.ExpectMsg<RemoveNode>();
@@ -82,7 +82,7 @@ public sealed class ReplicaAdminTests : KafkaKit
     }
 
     [Fact]
-    public async Task Without_a_metadata_leader_nobody_is_told_that_no_election_is_needed()
+    public async Task Without_a_metadata_leader_election_not_needed_is_never_returned()
     {
         Lead("t", 1);
         MetadataLeader = NodeId.None;
@@ -102,29 +102,29 @@ public sealed class ReplicaAdminTests : KafkaKit
         Assert.Equal(ErrorCode.InvalidRequest, Error((await AskAsync<ElectLeadersResponse>(new ElectLeadersRequest { ElectionType = 2, TopicPartitions = null }, 2)).ErrorCode));
 
     [Fact]
-    public async Task The_sizes_of_this_nodes_partitions_and_the_room_on_its_disk_are_told()
+    public async Task Local_partition_sizes_and_disk_space_are_reported()
     {
         var partition = Topic("t");
         Topic("broken");
-        Fence("broken");
+        FailPartition("broken");
         Lead("elsewhere", 2);
         var asked = AskAsync<DescribeLogDirsResponse>(new DescribeLogDirsRequest { Topics = null }, 4);
         Host.Reply(new DiskMeasured(Host.ExpectMsg<MeasureDisk>().Id, 1000, 600, HasFailed: false));
         partition.Reply(new LogMeasured(partition.ExpectMsg<MeasureLog>().Id, 123));
-        var answer = await asked;
+        var response = await asked;
 
-        var folder = answer.Results[0];
+        var folder = response.Results[0];
         Assert.Equal((ErrorCode.None, "data", 1000, 600), (Error(folder.ErrorCode), folder.LogDir, folder.TotalBytes, folder.UsableBytes));
         var size = Assert.Single(Assert.Single(folder.Topics).Partitions);
         Assert.Equal(("t", 0, 123, 0, false), (folder.Topics[0].Name, size.PartitionIndex, size.PartitionSize, size.OffsetLag, size.IsFutureKey));
-        var failed = Assert.Single(answer.Results.Skip(1));
+        var failed = Assert.Single(response.Results.Skip(1));
         Assert.Equal(ErrorCode.KafkaStorageError, Error(failed.ErrorCode));
         Assert.EndsWith("broken-0", failed.LogDir, StringComparison.Ordinal);
         Assert.Empty(failed.Topics);
     }
 
     [Fact]
-    public async Task Only_partitions_that_were_asked_for_are_measured_and_a_disk_that_cannot_be_looked_at_has_failed()
+    public async Task Only_requested_partitions_are_measured_and_an_unreadable_disk_is_reported_as_failed()
     {
         var first = Topic("t", partitions: 2);
         var other = Topic("u");
@@ -138,7 +138,7 @@ public sealed class ReplicaAdminTests : KafkaKit
     }
 
     [Fact]
-    public async Task A_node_tells_the_sizes_of_all_partitions_whether_they_were_used_or_not()
+    public async Task Sizes_are_reported_for_used_and_unused_partitions()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -151,6 +151,6 @@ public sealed class ReplicaAdminTests : KafkaKit
         Assert.Equal([7], sizes.Where(size => size.PartitionSize > 0).Select(size => size.PartitionIndex));
     }
 
-    private static IEnumerable<string> Results(ElectLeadersResponse answer) => answer.ReplicaElectionResults.SelectMany(
+    private static IEnumerable<string> Results(ElectLeadersResponse response) => response.ReplicaElectionResults.SelectMany(
         topic => topic.PartitionResult.Select(result => $"{topic.Topic}-{result.PartitionId} {Error(result.ErrorCode)}"));
 }

@@ -146,12 +146,12 @@ public sealed class RequestRulesTests : KafkaKit
 
     /// <summary>A new request type must declare its permissions here too.</summary>
     [Fact]
-    public void No_kind_of_request_is_missing() => Assert.Equal(
+    public void Every_request_type_is_covered() => Assert.Equal(
         ApiVersions.Served.Keys.Order(), Rows.Select(row => row.Request.Api).Distinct().Order());
 
     [Theory]
     [MemberData(nameof(All))]
-    public async Task A_request_is_served_to_whom_has_all_rights_that_it_needs(int index)
+    public async Task Request_is_served_only_with_all_required_permissions(int index)
     {
         var row = Rows[index];
         Topic("t");
@@ -165,11 +165,11 @@ public sealed class RequestRulesTests : KafkaKit
 
     /// <summary>Resources that were not requested by name are filtered out, not rejected.</summary>
     [Fact]
-    public async Task Lists_of_everything_have_what_the_client_may_know_of()
+    public async Task Listings_contain_only_what_the_client_may_describe()
     {
         Topic("mine");
         Topic("secret");
-        using var client = Connect([(Read, ResourceKind.Topic, "mine"), (Describe, ResourceKind.Group, "mine"), (Describe, ResourceKind.TransactionalId, "mine")], handler => handler.Key is ApiKey.Metadata ? handler : new Answering(handler.Key, handler.Min, handler.Max, _ => handler.Key == ApiKey.ListGroups
+        using var client = Connect([(Read, ResourceKind.Topic, "mine"), (Describe, ResourceKind.Group, "mine"), (Describe, ResourceKind.TransactionalId, "mine")], handler => handler.Key is ApiKey.Metadata ? handler : new StubHandler(handler.Key, handler.Min, handler.Max, _ => handler.Key == ApiKey.ListGroups
             ? new ListGroupsResponse { Groups = [new() { GroupId = "mine" }, new() { GroupId = "secret" }] }
             : new ListTransactionsResponse { TransactionStates = [new() { TransactionalId = "mine" }, new() { TransactionalId = "secret" }] }));
 
@@ -180,12 +180,12 @@ public sealed class RequestRulesTests : KafkaKit
 
     /// <summary>Pages, top-level errors and committed offsets contain names too.</summary>
     [Fact]
-    public async Task Names_do_not_come_by_other_ways()
+    public async Task Names_do_not_leak_through_other_responses()
     {
         Topic("mine");
         Topic("secret");
-        (AccessOperation, ResourceKind, string)[] rights = [(Describe, ResourceKind.Topic, "mine"), (Describe, ResourceKind.Group, "g")];
-        using var client = Connect(rights, handler => handler.Key != ApiKey.OffsetFetch ? handler : new Answering(handler.Key, handler.Min, handler.Max, _ => new OffsetFetchResponse
+        (AccessOperation, ResourceKind, string)[] permissions = [(Describe, ResourceKind.Topic, "mine"), (Describe, ResourceKind.Group, "g")];
+        using var client = Connect(permissions, handler => handler.Key != ApiKey.OffsetFetch ? handler : new StubHandler(handler.Key, handler.Min, handler.Max, _ => new OffsetFetchResponse
         {
             Groups = [new() { GroupId = "g", Topics = [new() { Name = "mine", Partitions = [new()] }, new() { Name = "secret", Partitions = [new()] }] }],
         }));
@@ -208,17 +208,17 @@ public sealed class RequestRulesTests : KafkaKit
         Topic("mine");
         using var client = Connect([(Describe, ResourceKind.Topic, "mine")], handler => handler);
 
-        var answer = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "secret" }, new() { Name = "mine" }, new() { Name = "none" }], AllowAutoTopicCreation = false }, 9);
+        var response = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "secret" }, new() { Name = "mine" }, new() { Name = "none" }], AllowAutoTopicCreation = false }, 9);
 
         Assert.Equal(
             [("mine", ErrorCode.None), ("none", ErrorCode.TopicAuthorizationFailed), ("secret", ErrorCode.TopicAuthorizationFailed)],
-            answer.Topics.Select(topic => (topic.Name!, Error(topic.ErrorCode))).Order());
-        Assert.NotEmpty(answer.Brokers);
+            response.Topics.Select(topic => (topic.Name!, Error(topic.ErrorCode))).Order());
+        Assert.NotEmpty(response.Brokers);
     }
 
     /// <summary>A fetch session need not name its topics in each request, so the node checks the ACLs every time.</summary>
     [Fact]
-    public async Task What_a_consumer_reads_ends_with_its_right()
+    public async Task Fetch_session_stops_serving_a_topic_when_permission_is_revoked()
     {
         var partition = Topic("t");
         using var client = Connect([(Read, ResourceKind.Topic, "t")], handler => handler);
@@ -235,7 +235,7 @@ public sealed class RequestRulesTests : KafkaKit
     }
 
     [Fact]
-    public async Task A_consumer_that_waits_gets_nothing_that_comes_after_its_right_has_ended()
+    public async Task Waiting_fetch_gets_no_records_after_permission_is_revoked()
     {
         var partition = Topic("t");
         using var client = Connect([(Read, ResourceKind.Topic, "t")], handler => handler);
@@ -245,20 +245,20 @@ public sealed class RequestRulesTests : KafkaKit
         Image = Image with { Access = AccessBook.Empty };
         partition.Reply(new Fetched(fetch.Id, BatchLease.CopyOf(KafkaRequests.Batch("late")), new Offset(1), new Offset(1), Offset.Zero));
 
-        var answer = (await waiting).Responses[0].Partitions[0];
-        Assert.Equal((ErrorCode.TopicAuthorizationFailed, 0), (Error(answer.ErrorCode), answer.Records?.Length));
+        var response = (await waiting).Responses[0].Partitions[0];
+        Assert.Equal((ErrorCode.TopicAuthorizationFailed, 0), (Error(response.ErrorCode), response.Records?.Length));
     }
 
     [Fact]
-    public async Task Who_asks_by_the_id_of_a_topic_does_not_hear_its_name()
+    public async Task Request_by_topic_id_does_not_reveal_the_name()
     {
         Topic("secret");
         using var client = Connect([], handler => handler);
 
-        var answer = await client.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { Topics = [new() { Name = null, TopicId = Image.Topic("secret")!.Id }] }, 6);
+        var response = await client.AskAsync<DeleteTopicsResponse>(new DeleteTopicsRequest { Topics = [new() { Name = null, TopicId = Image.Topic("secret")!.Id }] }, 6);
 
-        Assert.Equal(ErrorCode.TopicAuthorizationFailed, Error(answer.Responses[0].ErrorCode));
-        Assert.DoesNotContain("secret", $"{answer.Responses[0].Name} {answer.Responses[0].ErrorMessage}", StringComparison.Ordinal);
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, Error(response.Responses[0].ErrorCode));
+        Assert.DoesNotContain("secret", $"{response.Responses[0].Name} {response.Responses[0].ErrorMessage}", StringComparison.Ordinal);
     }
 
     /// <summary>The id is unknown, or belongs to one of the client's own topics.</summary>
@@ -282,23 +282,23 @@ public sealed class RequestRulesTests : KafkaKit
     }
 
     [Fact]
-    public async Task Who_asks_for_the_positions_of_a_group_twice_hears_of_no_more_topics()
+    public async Task Naming_a_group_twice_in_OffsetFetch_reveals_no_more_topics()
     {
-        using var client = Connect([(Describe, ResourceKind.Group, "g")], handler => new Answering(handler.Key, handler.Min, handler.Max, _ => new OffsetFetchResponse
+        using var client = Connect([(Describe, ResourceKind.Group, "g")], handler => new StubHandler(handler.Key, handler.Min, handler.Max, _ => new OffsetFetchResponse
         {
             Groups = [new() { GroupId = "g" }, new() { GroupId = "g", Topics = [new() { Name = "secret", Partitions = [new()] }] }],
         }));
 
-        var answer = await client.AskAsync<OffsetFetchResponse>(new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = [] }, new() { GroupId = "g", Topics = null }] }, 8);
+        var response = await client.AskAsync<OffsetFetchResponse>(new OffsetFetchRequest { Groups = [new() { GroupId = "g", Topics = [] }, new() { GroupId = "g", Topics = null }] }, 8);
 
-        Assert.Empty(answer.Groups.SelectMany(group => group.Topics));
+        Assert.Empty(response.Groups.SelectMany(group => group.Topics));
     }
 
     /// <summary>A member that subscribes by a pattern names no topic, and has none before its next heartbeat.</summary>
     [Fact]
-    public async Task Topics_that_a_member_is_yet_to_get_are_not_shown_to_whom_may_not_describe_them()
+    public async Task Target_assignment_hides_topics_that_the_client_may_not_describe()
     {
-        using var client = Connect([(Describe, ResourceKind.Group, "g")], handler => new Answering(handler.Key, handler.Min, handler.Max, _ => new ConsumerGroupDescribeResponse
+        using var client = Connect([(Describe, ResourceKind.Group, "g")], handler => new StubHandler(handler.Key, handler.Min, handler.Max, _ => new ConsumerGroupDescribeResponse
         {
             Groups = [new() { GroupId = "g", Members = [new() { Assignment = new(), TargetAssignment = new() { TopicPartitions = [new() { TopicName = "secret" }] } }] }],
         }));
@@ -311,22 +311,22 @@ public sealed class RequestRulesTests : KafkaKit
     private static Row OnCluster(IRequest request, short version, AccessOperation operation) => new(request, version, (operation, ResourceKind.Cluster, AccessRule.ClusterName));
 
     /// <returns>Whether the request reached the handler with nothing rejected.</returns>
-    private async Task<bool> IsServedAsync(Row row, (AccessOperation, ResourceKind, string)[] rights)
+    private async Task<bool> IsServedAsync(Row row, (AccessOperation, ResourceKind, string)[] permissions)
     {
         var isServed = false;
-        using var client = Connect(rights, handler => new Answering(handler.Key, handler.Min, handler.Max, body =>
+        using var client = Connect(permissions, handler => new StubHandler(handler.Key, handler.Min, handler.Max, body =>
         {
             isServed = true;
             return MessageShape.Refuse(body, ErrorCode.None, "");    // echoes everything that was requested
         }));
-        var answer = await client.AskAsync<IResponse>(row.Request, row.Version);
-        return isServed && !MessageValues.Of(answer, "ErrorCode").Any(code => NotAllowed.Contains((ErrorCode)(short)code));
+        var response = await client.AskAsync<IResponse>(row.Request, row.Version);
+        return isServed && !MessageValues.Of(response, "ErrorCode").Any(code => NotAllowed.Contains((ErrorCode)(short)code));
     }
 
-    private ProbedConnection Connect((AccessOperation Operation, ResourceKind Resource, string Name)[] rights, Func<RequestHandler, RequestHandler> before,
+    private ProbedConnection Connect((AccessOperation Operation, ResourceKind Resource, string Name)[] permissions, Func<RequestHandler, RequestHandler> before,
         IActorRef? shares = null)
     {
-        Image = Image with { Access = new AccessBook([.. rights.Select(right => new AccessRule(right.Resource, right.Name, false, Principal, "*", right.Operation, true))]) };
+        Image = Image with { Access = new AccessBook([.. permissions.Select(right => new AccessRule(right.Resource, right.Name, false, Principal, "*", right.Operation, true))]) };
         var connection = new ProbedConnection();
         var node = Node() with { Security = new ClientSecurity(new AccessSettings(true, ImmutableHashSet.Create("User:root")), CertificateUser.Cn, null) };
         node = node with { Shares = shares ?? ActorRefs.Nobody };
@@ -338,8 +338,8 @@ public sealed class RequestRulesTests : KafkaKit
     private sealed record Row(IRequest Request, short Version, params (AccessOperation Operation, ResourceKind Resource, string Name)[] Needs);
 
     /// <summary>A stub for the handler of one API key.</summary>
-    private sealed class Answering(ApiKey key, short min, short max, Func<IRequest, IResponse> answer) : RequestHandler(key, min, max)
+    private sealed class StubHandler(ApiKey key, short min, short max, Func<IRequest, IResponse> response) : RequestHandler(key, min, max)
     {
-        public override void Handle(PendingRequest request, IRequest body) => request.Reply(answer(body));
+        public override void Handle(PendingRequest request, IRequest body) => request.Reply(response(body));
     }
 }

@@ -7,7 +7,7 @@ namespace ActorBroker.Tests.Sessions;
 public sealed class RequestTableTests
 {
     [Fact]
-    public void Everything_that_is_to_be_served_has_a_handler_and_every_handler_is_used()
+    public void Every_supported_API_has_a_handler_and_every_handler_is_used()
     {
         var table = RequestTable.Default();
         Assert.All(ApiVersions.Served.Keys, key => Assert.NotNull(table.Find(key)));

@@ -13,7 +13,7 @@ public sealed class SessionClockTests
     public SessionClockTests() => _clock.Start(0);
 
     [Fact]
-    public void A_connection_without_requests_gives_its_buffer_back_and_is_not_looked_at_until_it_is_closed()
+    public void Idle_connection_releases_its_buffer_and_is_not_checked_until_it_is_closed()
     {
         Assert.False(_clock.IsDue(4_999));
         Assert.True(_clock.IsDue(5_000));
@@ -24,7 +24,7 @@ public sealed class SessionClockTests
     }
 
     [Fact]
-    public void What_comes_gives_a_quiet_connection_its_buffer_back()
+    public void Incoming_request_restarts_the_idle_timers()
     {
         Check(5_000, holdsBuffer: true);
         _clock.Received(50_000);
@@ -38,13 +38,13 @@ public sealed class SessionClockTests
     }
 
     [Fact]
-    public void A_connection_with_a_request_under_way_is_not_idle()
+    public void Connection_with_a_request_in_flight_is_not_idle()
     {
         Assert.Equal(SessionVerdict.Fine, Check(200_000, isServing: true, holdsBuffer: true));
     }
 
     [Fact]
-    public void A_client_that_takes_nothing_of_an_answer_is_closed_and_one_that_takes_a_little_is_not()
+    public void Client_that_reads_nothing_is_closed_and_a_slow_reader_is_not()
     {
         Check(5_000, taken: 10);
         Assert.Equal(SessionVerdict.Fine, Check(34_999, taken: 10));
@@ -54,7 +54,7 @@ public sealed class SessionClockTests
     }
 
     [Fact]
-    public void A_request_that_comes_byte_by_byte_ends_the_connection_whatever_comes()
+    public void Trickled_request_times_out_despite_incoming_bytes()
     {
         Check(5_000, isUnfinished: true);
         for (var now = 6_000; now < 65_000; now += 1_000)
@@ -67,7 +67,7 @@ public sealed class SessionClockTests
     }
 
     [Fact]
-    public void A_client_that_always_has_a_part_of_its_next_request_there_is_not_late()
+    public void Client_that_always_has_a_partial_next_request_does_not_time_out()
     {
         for (var now = 5_000; now < 200_000; now += 5_000)
         {

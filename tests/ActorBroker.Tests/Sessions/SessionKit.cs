@@ -85,7 +85,7 @@ public abstract class SessionKit : TestKit
         return probes[0];
     }
 
-    protected void Fence(string topic) => Reroute(topic, route => route with { Fenced = "test" });
+    protected void FailPartition(string topic) => Reroute(topic, route => route with { Fenced = "test" });
 
     protected void Reroute(string topic, Func<PartitionRoute, PartitionRoute> change) =>
         Set(new TopicPartition(topic, 0), change(_directory.Find(new TopicPartition(topic, 0))!));

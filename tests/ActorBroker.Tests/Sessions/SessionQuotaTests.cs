@@ -30,7 +30,7 @@ public sealed class SessionQuotaTests : SessionKit
     }
 
     [Fact]
-    public void A_limit_of_ones_own_takes_the_place_of_the_default_and_the_address_counts_too()
+    public void Specific_limit_overrides_the_default_and_the_address_limit_also_applies()
     {
         Limit(new(QuotaEntity.ClientId, null), (QuotaKey.ProducerByteRate, 1000), (QuotaKey.ConsumerByteRate, 500));
         Limit(new(QuotaEntity.ClientId, "etl"), (QuotaKey.ProducerByteRate, 10_000));
@@ -64,7 +64,7 @@ public sealed class SessionQuotaTests : SessionKit
     }
 
     [Fact]
-    public void A_long_pause_ends_when_its_quota_is_taken_away()
+    public void Long_throttle_ends_when_its_quota_is_removed()
     {
         Limit(new(QuotaEntity.ClientId, null), (QuotaKey.ProducerByteRate, 1));
         var client = Connect("a");
@@ -79,7 +79,7 @@ public sealed class SessionQuotaTests : SessionKit
     }
 
     [Fact]
-    public void A_new_connection_does_not_save_a_producer_from_its_debt()
+    public void Reconnecting_does_not_clear_a_producer_debt()
     {
         Limit(new(QuotaEntity.ClientId, null), (QuotaKey.ProducerByteRate, 1000));
         Connect("a").Spend(QuotaKey.ProducerByteRate, 3000);
@@ -95,7 +95,7 @@ public sealed class SessionQuotaTests : SessionKit
     }
 
     [Fact]
-    public void Connections_of_an_address_that_come_too_fast_wait_for_their_turn_and_never_for_long()
+    public void Connections_above_the_address_rate_are_delayed_for_a_bounded_time()
     {
         Limit(new(QuotaEntity.Ip, null), (QuotaKey.ConnectionCreationRate, 1));
         Assert.False(NewSession("10.0.0.7").HoldBack(ApiKey.ApiVersions));
@@ -110,13 +110,13 @@ public sealed class SessionQuotaTests : SessionKit
         Assert.False(NewSession("10.0.0.8").HoldBack(ApiKey.ApiVersions));
         var last = NewSession("10.0.0.7");
         Assert.True(last.HoldBack(ApiKey.ApiVersions));
-        Clock.Advance(SessionQuotas.ArrivalMax);
+        Clock.Advance(SessionQuotas.ConnectionDelayMax);
         Assert.True(last.EndPause());
         Assert.False(last.HoldBack(ApiKey.ApiVersions));
     }
 
     [Fact]
-    public void A_quota_that_is_changed_or_taken_away_holds_from_the_next_request_on()
+    public void Changed_or_removed_quota_applies_from_the_next_request()
     {
         Limit(new(QuotaEntity.ClientId, null), (QuotaKey.ProducerByteRate, 100));
         var client = Connect("a");
@@ -124,22 +124,22 @@ public sealed class SessionQuotaTests : SessionKit
         Assert.Equal(9000, client.Pause(ApiKey.Produce));
 
         Limit(new(QuotaEntity.ClientId, null), (QuotaKey.ProducerByteRate, 1000));
-        client.Meet("a", "ANONYMOUS");
+        client.Resolve("a", "ANONYMOUS");
         Assert.Equal(0, client.Pause(ApiKey.Produce));
 
         Image = Image with { Quotas = Image.Quotas.Clear() };
-        client.Meet("a", "ANONYMOUS");
+        client.Resolve("a", "ANONYMOUS");
         client.Spend(QuotaKey.ProducerByteRate, 1_000_000);
         Assert.Equal(0, client.Pause(ApiKey.Produce));
     }
 
     [Fact]
-    public void A_user_has_one_budget_whatever_its_programs_call_themselves()
+    public void User_has_one_budget_across_client_ids()
     {
         Limit(new(QuotaEntity.User, "alice"), (QuotaKey.ProducerByteRate, 100));
         var (first, second, other) = (Connect("a"), Connect("b"), Connect("c"));
-        first.Meet("a", "alice");
-        second.Meet("b", "alice");
+        first.Resolve("a", "alice");
+        second.Resolve("b", "alice");
 
         first.Spend(QuotaKey.ProducerByteRate, 1000);
 
@@ -152,7 +152,7 @@ public sealed class SessionQuotaTests : SessionKit
         Limit(new(QuotaEntity.ClientId, null), (QuotaKey.ProducerByteRate, 10_000), (QuotaKey.ConsumerByteRate, 500));
         Limit(new(QuotaEntity.User, "alice"), (QuotaKey.ProducerByteRate, 100_000_000));
         var client = Connect("a");
-        client.Meet("a", "alice");
+        client.Resolve("a", "alice");
 
         client.Spend(QuotaKey.ProducerByteRate, 50_000);
 
@@ -193,7 +193,7 @@ public sealed class SessionQuotaTests : SessionKit
     {
         var session = NewSession(address);
         Assert.False(session.HoldBack(ApiKey.ApiVersions));
-        session.Meet(clientId, "ANONYMOUS");
+        session.Resolve(clientId, "ANONYMOUS");
         return session;
     }
 

@@ -19,13 +19,13 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     private const sbyte NodeResource = 4;
     private const string Leaders = "leader.replication.throttled.replicas";
     private const string Followers = "follower.replication.throttled.replicas";
-    private const string GivenRate = "leader.replication.throttled.rate";
-    private const string TakenRate = "follower.replication.throttled.rate";
+    private const string LeaderRate = "leader.replication.throttled.rate";
+    private const string FollowerRate = "follower.replication.throttled.rate";
     private const string FolderRate = "replica.alter.log.dirs.io.max.bytes.per.second";
 
     /// <summary>The settings that 1.0.0-rc.1 knows. Any other can be set only after all such nodes are upgraded.</summary>
     [Fact]
-    public void A_setting_that_came_later_says_since_when() => Assert.Equal(
+    public void Later_setting_declares_its_minimum_version() => Assert.Equal(
         [
             "cleanup.policy", "compression.gzip.level", "compression.lz4.level", "compression.type", "compression.zstd.level", "delete.retention.ms",
             "file.delete.delay.ms", "flush.messages", "flush.ms", "flush.policy", "follower.replication.throttled.replicas", "index.interval.bytes",
@@ -39,7 +39,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
 
     /// <summary>What <c>kafka-reassign-partitions --execute --throttle</c> and <c>--verify</c> send.</summary>
     [Fact]
-    public async Task A_throttle_is_set_for_a_reassignment_and_cleared_as_often_as_one_likes()
+    public async Task Reassignment_throttle_is_set_and_can_be_cleared_repeatedly()
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { DataFolder = folder.Path };
@@ -47,27 +47,27 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         {
             await using var client = await KafkaClient.ConnectAsync(node);
             await client.CreateTopicAsync("t");
-            Assert.Equal(ErrorCode.None, await AlterAsync(client, NodeResource, $"{node.NodeId}", (GivenRate, Set, "1000000"), (TakenRate, Set, "2000000")));
+            Assert.Equal(ErrorCode.None, await AlterAsync(client, NodeResource, $"{node.NodeId}", (LeaderRate, Set, "1000000"), (FollowerRate, Set, "2000000")));
             Assert.Equal(ErrorCode.None, await AlterAsync(client, TopicResource, "t", (Leaders, Set, "0:1"), (Followers, Set, "0:2")));
             Assert.Equal(new NodeThrottle(1_000_000, 2_000_000), node.Metadata.Current.Nodes.Values.Single().Throttle);
         }
 
         await using var again = await BrokerNode.StartAsync(options);
         await using var back = await KafkaClient.ConnectAsync(again);
-        Assert.Equal(("2000000", 2), await DescribeAsync(back, NodeResource, $"{again.NodeId}", TakenRate));
+        Assert.Equal(("2000000", 2), await DescribeAsync(back, NodeResource, $"{again.NodeId}", FollowerRate));
         Assert.Equal(("0:2", 1), await DescribeAsync(back, TopicResource, "t", Followers));
         for (var round = 0; round < 2; round++)
         {
-            Assert.Equal(ErrorCode.None, await AlterAsync(back, NodeResource, $"{again.NodeId}", (GivenRate, Delete, null), (TakenRate, Delete, null), (FolderRate, Delete, null)));
+            Assert.Equal(ErrorCode.None, await AlterAsync(back, NodeResource, $"{again.NodeId}", (LeaderRate, Delete, null), (FollowerRate, Delete, null), (FolderRate, Delete, null)));
             Assert.Equal(ErrorCode.None, await AlterAsync(back, TopicResource, "t", (Leaders, Delete, null), (Followers, Delete, null)));
         }
 
-        Assert.Equal(($"{long.MaxValue}", 5), await DescribeAsync(back, NodeResource, $"{again.NodeId}", TakenRate));
+        Assert.Equal(($"{long.MaxValue}", 5), await DescribeAsync(back, NodeResource, $"{again.NodeId}", FollowerRate));
         Assert.Equal(("", 5), await DescribeAsync(back, TopicResource, "t", Followers));
     }
 
     [Fact]
-    public async Task Lists_grow_and_shrink_and_everything_else_is_refused_by_name()
+    public async Task Append_and_subtract_work_on_lists_and_are_rejected_for_other_settings()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -88,13 +88,13 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidRequest, "retention.ms needs a value", ("retention.ms", Set, null));
         await RefusedAsync(client, TopicResource, ErrorCode.InvalidRequest, "retention.ms appears in the request more than once", ("retention.ms", Set, "1"), ("retention.ms", Delete, null));
         await RefusedAsync(client, 8, ErrorCode.InvalidRequest, "log levels", ("root", Set, "DEBUG"));
-        foreach (var changeable in (string[])["broker.drain", GivenRate, "log.retention.ms", "log.segment.bytes", "message.max.bytes", "min.insync.replicas"])
+        foreach (var changeable in (string[])["broker.drain", LeaderRate, "log.retention.ms", "log.segment.bytes", "message.max.bytes", "min.insync.replicas"])
         {
             await RefusedAsync(client, NodeResource, ErrorCode.InvalidConfig, changeable, ("log.retention.hours", Set, "1"));
         }
 
         Assert.Equal(ErrorCode.None, await AlterAsync(client, TopicResource, "t", ("no.such.setting", Delete, null)));
-        Assert.Equal(ErrorCode.None, await AlterAsync(client, NodeResource, "", (TakenRate, Delete, null)));
+        Assert.Equal(ErrorCode.None, await AlterAsync(client, NodeResource, "", (FollowerRate, Delete, null)));
     }
 
     /// <summary>A default for all nodes, as Kafka's tools set it: the resource without a name.</summary>
@@ -104,10 +104,10 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
 
-        Assert.Equal(ErrorCode.None, await AlterAsync(client, NodeResource, "", (GivenRate, Set, "1000"), (TakenRate, Set, "2000")));
+        Assert.Equal(ErrorCode.None, await AlterAsync(client, NodeResource, "", (LeaderRate, Set, "1000"), (FollowerRate, Set, "2000")));
         Assert.Equal(new NodeThrottle(1000, 2000), node.Metadata.Current.Nodes.Values.Single().Throttle);
-        Assert.Equal(ErrorCode.None, await AlterAsync(client, NodeResource, "", (GivenRate, Delete, null), ("broker.drain", Delete, null)));
-        Assert.Equal(($"{long.MaxValue}", 5), await DescribeAsync(client, NodeResource, $"{node.NodeId}", GivenRate));
+        Assert.Equal(ErrorCode.None, await AlterAsync(client, NodeResource, "", (LeaderRate, Delete, null), ("broker.drain", Delete, null)));
+        Assert.Equal(($"{long.MaxValue}", 5), await DescribeAsync(client, NodeResource, $"{node.NodeId}", LeaderRate));
         Assert.Equal(ErrorCode.InvalidConfig, await AlterAsync(client, NodeResource, "", ("broker.drain", Set, "true")));
     }
 
@@ -127,7 +127,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     [InlineData("flush.messages", "9223372036854775807", "9223372036854775807")]
     [InlineData("message.format.version", "2.8-IV1", "3.0-IV1")]
     [InlineData("message.timestamp.difference.max.ms", "9223372036854775807", "9223372036854775807")]
-    public async Task A_setting_of_Kafka_that_asks_for_what_is_done_anyway_is_taken(string name, string value, string byDefault)
+    public async Task Kafka_setting_that_matches_the_fixed_behavior_is_accepted(string name, string value, string byDefault)
     {
         var topic = $"{name}-{value}";
         await using var client = await KafkaClient.ConnectAsync(shared.Node);
@@ -153,7 +153,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     [InlineData("index.interval.bytes", "2147483647")]
     [InlineData("min.cleanable.dirty.ratio", "0.50")]
     [InlineData("cleanup.policy", "delete,compact")]
-    public async Task A_setting_is_read_as_it_was_written_for_one_topic_and_for_all(string name, string value)
+    public async Task Setting_reads_back_as_written_for_a_topic_and_as_a_default(string name, string value)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -166,7 +166,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     }
 
     [Fact]
-    public void What_nodes_were_started_with_is_told_as_Kafka_writes_it()
+    public void Static_settings_are_described_in_Kafka_format()
     {
         var defaults = BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions { Set = ["broker.log.defaults.\"segment.ms\"=9223372036854775807", "broker.log.timestamp-after-max=200000d"] })).TopicDefaults;
 
@@ -178,7 +178,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     [InlineData("compact", "1000", 1000)]
     [InlineData("compact", "9223372036854775807", 604_800_000)]
     [InlineData("delete", "1000", 604_800_000)]
-    public void A_segment_ends_when_its_records_have_waited_as_long_as_compaction_may(string policy, string lagMax, long expected)
+    public void Segment_rolls_at_the_maximum_compaction_lag(string policy, string lagMax, long expected)
     {
         var defaults = BrokerSettings.Read(NodeConfig.Build(new BrokerNodeOptions())).TopicDefaults;
         var topic = defaults.With(ImmutableDictionary<string, string>.Empty.Add("cleanup.policy", policy).Add("max.compaction.lag.ms", lagMax));
@@ -187,7 +187,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     }
 
     [Fact]
-    public async Task The_least_lag_of_compaction_cannot_be_above_the_most()
+    public async Task Minimum_compaction_lag_cannot_exceed_the_maximum()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -210,7 +210,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     [InlineData("compression.gzip.level", "10", "it must be a whole number from 1 to 9, or -1")]
     [InlineData("remote.storage.enable", "yes", "it must be true or false")]
     [InlineData("flush.messages", "0", "it must be a whole number from 1")]
-    public async Task A_setting_of_Kafka_that_asks_for_something_else_is_refused(string name, string value, string rule)
+    public async Task Kafka_setting_that_requires_other_behavior_is_rejected(string name, string value, string rule)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -220,7 +220,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
 
     /// <summary>Those that Kafka 4 documents.</summary>
     [Fact]
-    public void There_is_every_topic_setting_of_Kafka() => Assert.Empty(new[]
+    public void Every_Kafka_topic_setting_exists() => Assert.Empty(new[]
     {
         "cleanup.policy", "compression.gzip.level", "compression.lz4.level", "compression.type", "compression.zstd.level", "delete.retention.ms", "file.delete.delay.ms", "flush.messages", "flush.ms",
         "follower.replication.throttled.replicas", "index.interval.bytes", "leader.replication.throttled.replicas", "local.retention.bytes", "local.retention.ms", "max.compaction.lag.ms",
@@ -230,7 +230,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     }.Except(TopicSetting.All.Keys));
 
     [Fact]
-    public async Task A_resource_that_is_named_twice_is_not_changed_and_what_is_only_checked_neither()
+    public async Task Duplicate_resource_and_validate_only_request_change_nothing()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -240,12 +240,12 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
         Assert.Equal(0, (await client.AskAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses[0].ErrorCode);
         request = Request(TopicResource, "t", ("retention.ms", Set, "1000"));
         request.Resources.Add(request.Resources[0]);
-        Assert.All((await client.AskAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses, answer => Assert.Equal(ErrorCode.InvalidRequest, (ErrorCode)answer.ErrorCode));
+        Assert.All((await client.AskAsync<IncrementalAlterConfigsResponse>(request, 1)).Responses, response => Assert.Equal(ErrorCode.InvalidRequest, (ErrorCode)response.ErrorCode));
         Assert.Equal(5, (await DescribeAsync(client, TopicResource, "t", "retention.ms")).Source);
     }
 
     [Fact]
-    public async Task Settings_that_are_replaced_as_a_whole_lose_what_is_not_named()
+    public async Task Replacing_all_settings_resets_those_not_named()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -261,7 +261,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     }
 
     [Fact]
-    public async Task A_node_tells_how_many_partitions_and_replicas_new_topics_get()
+    public async Task Node_describes_the_default_partition_count_and_replication_factor()
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { NodeId = 1, Set = ["broker.topics.default-partitions=6"] });
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -272,7 +272,7 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
     [Theory]
     [InlineData(TopicResource, "t")]
     [InlineData(NodeResource, "1")]
-    public async Task All_settings_are_described_where_none_is_named_each_with_where_it_comes_from(sbyte type, string name)
+    public async Task All_settings_are_described_with_their_source_when_none_is_named(sbyte type, string name)
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { NodeId = 1 });
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -287,9 +287,9 @@ public sealed class SettingTests(PlainNode shared) : IClassFixture<PlainNode>
 
     private static async Task RefusedAsync(KafkaClient client, sbyte type, ErrorCode error, string part, params Change[] changes)
     {
-        var answer = (await client.AskAsync<IncrementalAlterConfigsResponse>(Request(type, type == NodeResource ? "" : "t", changes), 1)).Responses[0];
-        Assert.Equal(error, (ErrorCode)answer.ErrorCode);
-        Assert.Contains(part, answer.ErrorMessage, StringComparison.Ordinal);
+        var response = (await client.AskAsync<IncrementalAlterConfigsResponse>(Request(type, type == NodeResource ? "" : "t", changes), 1)).Responses[0];
+        Assert.Equal(error, (ErrorCode)response.ErrorCode);
+        Assert.Contains(part, response.ErrorMessage, StringComparison.Ordinal);
     }
 
     private static async Task<ErrorCode> AlterAsync(KafkaClient client, sbyte type, string name, params Change[] changes) =>

@@ -7,7 +7,7 @@ namespace ActorBroker.Tests.Sessions;
 
 public sealed class SocketConnectionTests : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(20);
     private readonly Socket _client = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private readonly SocketConnection _connection;
 
@@ -42,17 +42,17 @@ public sealed class SocketConnectionTests : IDisposable
         var received = new byte[sizes.Sum()];
         for (var at = 0; at < received.Length;)
         {
-            at += await _client.ReceiveAsync(received.AsMemory(at)).AsTask().WaitAsync(Patience);
+            at += await _client.ReceiveAsync(received.AsMemory(at)).AsTask().WaitAsync(TimeLimit);
         }
 
-        Assert.True(await sending.WaitAsync(Patience));
+        Assert.True(await sending.WaitAsync(TimeLimit));
         Assert.Equal([.. segments.SelectMany(segment => segment.ToArray())], received);    // as arrays: one comparison, not nine million
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(15)]
-    public async Task A_short_send_that_meets_a_full_socket_waits_and_loses_nothing(int segments)
+    public async Task Short_send_on_a_full_socket_waits_and_loses_nothing(int segments)
     {
         var (random, sent, sending) = (new Random(5), new List<byte>(), Task.FromResult(true));
         while (sending.IsCompleted)
@@ -66,14 +66,14 @@ public sealed class SocketConnectionTests : IDisposable
 
         var received = new byte[sent.Count];
         await using var stream = new NetworkStream(_client);
-        await stream.ReadExactlyAsync(received).AsTask().WaitAsync(Patience);
+        await stream.ReadExactlyAsync(received).AsTask().WaitAsync(TimeLimit);
 
-        Assert.True(await sending.WaitAsync(Patience));
+        Assert.True(await sending.WaitAsync(TimeLimit));
         Assert.Equal(sent.ToArray(), received);
     }
 
     [Fact]
-    public async Task What_a_client_takes_can_be_seen_before_all_is_sent()
+    public async Task Send_progress_is_visible_before_completion()
     {
         const int Half = 30_000_000;
         var sending = _connection.SendAsync([new byte[2 * Half]]).AsTask();
@@ -83,11 +83,11 @@ public sealed class SocketConnectionTests : IDisposable
 
         Assert.False(sending.IsCompleted);
         await ReadAsync(Half);
-        await sending.WaitAsync(Patience);
+        await sending.WaitAsync(TimeLimit);
     }
 
     [Fact]
-    public async Task What_has_come_is_received_and_nothing_is_waited_for()
+    public async Task Available_bytes_are_received_without_waiting()
     {
         var buffer = new byte[4];
         Assert.Equal(ReceiveOutcome.Nothing, _connection.Receive(buffer));
@@ -95,7 +95,7 @@ public sealed class SocketConnectionTests : IDisposable
         Assert.False(wait.IsCompleted);
 
         await _client.SendAsync(new byte[] { 1, 2, 3, 4, 5, 6 });
-        await wait.WaitAsync(Patience);
+        await wait.WaitAsync(TimeLimit);
 
         Assert.Equal(4, _connection.Receive(buffer));
         await _connection.WaitAsync();
@@ -105,11 +105,11 @@ public sealed class SocketConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_client_that_closes_its_side_is_at_the_end_without_a_loss()
+    public async Task Client_half_close_is_a_clean_end_of_stream()
     {
         var wait = _connection.WaitAsync().AsTask();
         _client.Shutdown(SocketShutdown.Send);
-        await wait.WaitAsync(Patience);
+        await wait.WaitAsync(TimeLimit);
 
         Assert.Equal(ReceiveOutcome.End, _connection.Receive(new byte[1]));
         Assert.Null(_connection.Loss);
@@ -119,11 +119,11 @@ public sealed class SocketConnectionTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task A_connection_that_is_reset_is_an_outcome_of_receive_and_send(int segments)
+    public async Task Connection_reset_is_returned_as_a_result_of_receive_and_send(int segments)
     {
         var wait = _connection.WaitAsync().AsTask();
         Reset();
-        await wait.WaitAsync(Patience);
+        await wait.WaitAsync(TimeLimit);
 
         Assert.Equal(ReceiveOutcome.End, _connection.Receive(new byte[1]));
         Assert.Equal("ConnectionReset", _connection.Loss);
@@ -133,27 +133,27 @@ public sealed class SocketConnectionTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task A_send_that_a_reset_ends_is_an_outcome(int segments)
+    public async Task Reset_during_a_send_is_returned_as_a_result(int segments)
     {
         var sending = _connection.SendAsync([.. Enumerable.Range(0, segments).Select(_ => new ReadOnlyMemory<byte>(new byte[10_000_000]))]).AsTask();
         await ReadAsync(1_000_000);
         Reset();
 
-        Assert.False(await sending.WaitAsync(Patience));
+        Assert.False(await sending.WaitAsync(TimeLimit));
         Assert.NotNull(_connection.Loss);
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task What_is_under_way_ends_when_the_connection_is_disposed(int segments)
+    public async Task Pending_operations_end_when_the_connection_is_disposed(int segments)
     {
         var wait = _connection.WaitAsync().AsTask();
         var sending = _connection.SendAsync([.. Enumerable.Range(0, segments).Select(_ => new ReadOnlyMemory<byte>(new byte[10_000_000]))]).AsTask();
         _connection.Dispose();
 
-        await wait.WaitAsync(Patience);
-        Assert.False(await sending.WaitAsync(Patience));
+        await wait.WaitAsync(TimeLimit);
+        Assert.False(await sending.WaitAsync(TimeLimit));
     }
 
     private void Reset()
@@ -167,7 +167,7 @@ public sealed class SocketConnectionTests : IDisposable
         var buffer = new byte[1 << 20];
         while (bytes > 0)
         {
-            bytes -= await _client.ReceiveAsync(buffer.AsMemory(0, Math.Min(bytes, buffer.Length))).AsTask().WaitAsync(Patience);
+            bytes -= await _client.ReceiveAsync(buffer.AsMemory(0, Math.Min(bytes, buffer.Length))).AsTask().WaitAsync(TimeLimit);
         }
     }
 }

@@ -30,22 +30,22 @@ public sealed class StandingFetchTests : KafkaKit
     }
 
     [Fact]
-    public async Task Idle_partitions_are_asked_once_and_hear_nothing_of_later_polls()
+    public async Task Idle_partitions_get_one_fetch_across_polls()
     {
         var fetches = await PollIdleAsync();
 
         var second = Poll();
-        await AnswerAfterWaitAsync(second);
+        await RespondAfterWaitAsync(second);
         var third = Poll();
-        var answer = await AnswerAfterWaitAsync(third);
+        var response = await RespondAfterWaitAsync(third);
 
         ExpectNothing(_partitions);
         Assert.Equal(Partitions, fetches.Length);
-        Assert.All(answer.Responses[0].Partitions, partition => Assert.Equal((5, 1, 0), (partition.HighWatermark, partition.LogStartOffset, partition.Records!.Value.Length)));
+        Assert.All(response.Responses[0].Partitions, partition => Assert.Equal((5, 1, 0), (partition.HighWatermark, partition.LogStartOffset, partition.Records!.Value.Length)));
     }
 
     [Fact]
-    public async Task Only_a_partition_with_news_is_read()
+    public async Task Only_a_partition_with_new_records_is_read()
     {
         var fetches = await PollIdleAsync();
         Parked(fetches[3], available: 1, highWatermark: 6);
@@ -53,10 +53,10 @@ public sealed class StandingFetchTests : KafkaKit
         var poll = Poll();
         var read = _partitions.ExpectMsg<CompleteFetch>();
         _partitions.Reply(new Fetched(read.Id, BatchLease.CopyOf(KafkaRequests.Batch("news")), new Offset(6), new Offset(6), new Offset(1)));
-        var answer = await poll;
+        var response = await poll;
 
         Assert.Equal(fetches[3].Id, read.Id);
-        Assert.Equal(3, Assert.Single(answer.Responses[0].Partitions, partition => partition.Records!.Value.Length > 0).PartitionIndex);
+        Assert.Equal(3, Assert.Single(response.Responses[0].Partitions, partition => partition.Records!.Value.Length > 0).PartitionIndex);
 
         _offsets[3] = 6;
         var next = Poll();
@@ -64,11 +64,11 @@ public sealed class StandingFetchTests : KafkaKit
         Parked(fetch, highWatermark: 6);
         Assert.Equal(6, fetch.From.Value);
         ExpectNothing(_partitions);
-        await AnswerAfterWaitAsync(next);
+        await RespondAfterWaitAsync(next);
     }
 
     [Fact]
-    public async Task A_consumer_that_reads_something_else_takes_its_fetches_back()
+    public async Task Changed_fetch_offset_cancels_the_standing_fetch()
     {
         var fetches = await PollIdleAsync();
         _offsets[0] = 2;
@@ -83,7 +83,7 @@ public sealed class StandingFetchTests : KafkaKit
     }
 
     [Fact]
-    public async Task A_partition_that_has_another_leader_is_asked_anew()
+    public async Task Partition_with_a_new_leader_is_fetched_again()
     {
         await PollIdleAsync();
         Reroute("t", route => route with { Epoch = new LeaderEpoch(2) });
@@ -93,11 +93,11 @@ public sealed class StandingFetchTests : KafkaKit
         _partitions.ExpectMsg<AbandonFetch>();
         Parked(_partitions.ExpectMsg<Fetch>());
         ExpectNothing(_partitions);
-        await AnswerAfterWaitAsync(poll);
+        await RespondAfterWaitAsync(poll);
     }
 
     [Fact]
-    public async Task A_connection_that_ends_takes_its_fetches_back()
+    public async Task Closed_connection_cancels_its_fetches()
     {
         await PollIdleAsync();
 
@@ -122,7 +122,7 @@ public sealed class StandingFetchTests : KafkaKit
             Parked(fetches[i]);
         }
 
-        await AnswerAfterWaitAsync(poll);
+        await RespondAfterWaitAsync(poll);
         return fetches;
     }
 
@@ -130,7 +130,7 @@ public sealed class StandingFetchTests : KafkaKit
         _partitions.Reply(new FetchParked(fetch.Id, available, new Offset(highWatermark), new Offset(1)));
 
     /// <summary>Advances the clock until the poll times out. Repeats, because the session may not be waiting yet.</summary>
-    private async Task<FetchResponse> AnswerAfterWaitAsync(Task<FetchResponse> poll)
+    private async Task<FetchResponse> RespondAfterWaitAsync(Task<FetchResponse> poll)
     {
         await Eventually.TrueAsync(() =>
         {

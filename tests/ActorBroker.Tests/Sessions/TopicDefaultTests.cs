@@ -14,7 +14,7 @@ public sealed class TopicDefaultTests
     private const sbyte NodeResource = 4;
 
     [Fact]
-    public async Task Each_value_of_a_setting_is_told_with_its_source_and_the_first_counts()
+    public async Task Each_synonym_is_described_with_its_source_and_the_first_applies()
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { DataFolder = folder.Path, Set = ["broker.log.defaults.retention.ms=30000"] };
@@ -40,7 +40,7 @@ public sealed class TopicDefaultTests
     }
 
     [Fact]
-    public async Task A_changed_default_holds_at_once_for_topics_that_were_given_nothing_else()
+    public async Task Changed_default_applies_immediately_to_topics_without_an_override()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -62,7 +62,7 @@ public sealed class TopicDefaultTests
 
     /// <summary>As sent by a script with an empty variable.</summary>
     [Fact]
-    public async Task A_topic_without_a_name_does_not_stand_for_all()
+    public async Task Empty_topic_name_does_not_mean_all_topics()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -76,7 +76,7 @@ public sealed class TopicDefaultTests
     }
 
     [Fact]
-    public async Task What_cannot_be_a_default_is_refused_by_name()
+    public async Task Invalid_default_is_rejected_by_name()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -89,14 +89,14 @@ public sealed class TopicDefaultTests
 
         async Task<string?> RefusedAsync(string name, (string, sbyte, string?) change)
         {
-            var answer = (await client.AskAsync<IncrementalAlterConfigsResponse>(Request(NodeResource, name, change), 1)).Responses[0];
-            Assert.Equal(ErrorCode.InvalidConfig, (ErrorCode)answer.ErrorCode);
-            return answer.ErrorMessage;
+            var response = (await client.AskAsync<IncrementalAlterConfigsResponse>(Request(NodeResource, name, change), 1)).Responses[0];
+            Assert.Equal(ErrorCode.InvalidConfig, (ErrorCode)response.ErrorCode);
+            return response.ErrorMessage;
         }
     }
 
     [Fact]
-    public async Task The_brokers_own_topics_are_compacted_and_share_no_defaults()
+    public async Task Internal_topics_are_compacted_and_ignore_the_defaults()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -109,8 +109,8 @@ public sealed class TopicDefaultTests
 
     private static async Task AlterAsync(KafkaClient client, sbyte type, string name, params (string, sbyte, string?)[] changes)
     {
-        var answer = (await client.AskAsync<IncrementalAlterConfigsResponse>(Request(type, name, changes), 1)).Responses[0];
-        Assert.Equal((ErrorCode.None, null), ((ErrorCode)answer.ErrorCode, answer.ErrorMessage));
+        var response = (await client.AskAsync<IncrementalAlterConfigsResponse>(Request(type, name, changes), 1)).Responses[0];
+        Assert.Equal((ErrorCode.None, null), ((ErrorCode)response.ErrorCode, response.ErrorMessage));
     }
 
     private static IncrementalAlterConfigsRequest Request(sbyte type, string name, params (string Name, sbyte Operation, string? Value)[] changes) => new()

@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Sessions;
 public sealed class TopicPageTests
 {
     [Fact]
-    public async Task All_partitions_of_all_topics_come_in_pages_each_once()
+    public async Task Pages_list_every_partition_exactly_once()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -34,7 +34,7 @@ public sealed class TopicPageTests
     }
 
     [Fact]
-    public async Task A_page_tells_what_metadata_tells_and_names_what_there_is_not()
+    public async Task Page_matches_Metadata_and_reports_unknown_topics()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -57,7 +57,7 @@ public sealed class TopicPageTests
     [InlineData("b", 7, "c-0")]
     [InlineData("aa", 3, "b-0 c-0")]
     [InlineData("d", 0, "")]
-    public async Task A_cursor_that_leads_nowhere_goes_on_behind_it(string topic, int partition, string expected)
+    public async Task Cursor_at_a_missing_topic_or_partition_continues_after_it(string topic, int partition, string expected)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);

@@ -7,21 +7,21 @@ namespace ActorBroker.Tests.Sessions;
 public sealed class TopicTests
 {
     [Fact]
-    public async Task A_topic_that_is_only_validated_is_not_there()
+    public async Task Validate_only_creates_no_topic()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
         var request = Create(Topic("t", 3));
         request.ValidateOnly = true;
-        var answer = Assert.Single((await client.AskAsync<CreateTopicsResponse>(request, 7)).Topics);
-        Assert.Equal((ErrorCode.None, 3), ((ErrorCode)answer.ErrorCode, answer.NumPartitions));
+        var response = Assert.Single((await client.AskAsync<CreateTopicsResponse>(request, 7)).Topics);
+        Assert.Equal((ErrorCode.None, 3), ((ErrorCode)response.ErrorCode, response.NumPartitions));
         Assert.Empty(await NamesAsync(client));
     }
 
     [Theory]
     [InlineData("60s")]
     [InlineData("off")]
-    public async Task A_new_topic_takes_records_at_once_and_one_record_of_the_metadata(string idleTimeout)
+    public async Task New_topic_accepts_records_immediately_and_takes_one_metadata_record(string idleTimeout)
     {
         const int Topics = 20;
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = [$"broker.partition.idle-timeout={idleTimeout}"] });
@@ -38,7 +38,7 @@ public sealed class TopicTests
     }
 
     [Fact]
-    public async Task What_cannot_be_created_is_refused_topic_by_topic()
+    public async Task Invalid_topics_are_rejected_individually()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -52,7 +52,7 @@ public sealed class TopicTests
         var both = Topic("both", 1);
         both.Assignments = [new() { PartitionIndex = 0, BrokerIds = [node.NodeId] }];
 
-        var answer = await client.AskAsync<CreateTopicsResponse>(
+        var response = await client.AskAsync<CreateTopicsResponse>(
             Create(
                 Topic("twice"), Topic("twice"), Topic("there"), Topic("bad name"), Topic(""), Topic("__consumer_offsets"), Topic("none", 0), Topic("copies", 1, 3),
                 Topic("setting", configs: ("retention.ms", "soon")), Topic("unknown", configs: ("no.such.setting", "1")), assigned, elsewhere, hole, both, Topic("fine")),
@@ -64,9 +64,9 @@ public sealed class TopicTests
                 ErrorCode.InvalidTopicException, ErrorCode.InvalidPartitions, ErrorCode.InvalidReplicationFactor, ErrorCode.InvalidConfig, ErrorCode.InvalidConfig,
                 ErrorCode.None, ErrorCode.InvalidReplicaAssignment, ErrorCode.InvalidReplicaAssignment, ErrorCode.InvalidRequest, ErrorCode.None,
             ],
-            answer.Topics.Select(topic => (ErrorCode)topic.ErrorCode));
-        Assert.Equal(2, answer.Topics[10].NumPartitions);
-        Assert.All(answer.Topics.Where(topic => topic.ErrorCode != 0), topic => Assert.NotEqual("", topic.ErrorMessage ?? ""));
+            response.Topics.Select(topic => (ErrorCode)topic.ErrorCode));
+        Assert.Equal(2, response.Topics[10].NumPartitions);
+        Assert.All(response.Topics.Where(topic => topic.ErrorCode != 0), topic => Assert.NotEqual("", topic.ErrorMessage ?? ""));
         Assert.Equal(["assigned", "fine", "there"], await NamesAsync(client));
     }
 
@@ -74,7 +74,7 @@ public sealed class TopicTests
     [InlineData(5, false)]
     [InlineData(6, false)]
     [InlineData(6, true)]
-    public async Task A_topic_that_is_deleted_and_made_again_is_empty(short version, bool byId)
+    public async Task Recreated_topic_is_empty(short version, bool byId)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -101,7 +101,7 @@ public sealed class TopicTests
 
     /// <summary>A consumer continues at its offset and would miss the new topic's first records. Consumers that fetch by name detect this by the epoch (KIP-320).</summary>
     [Fact]
-    public async Task A_consumer_of_a_topic_that_is_made_again_hears_that_it_is_another_one()
+    public async Task Consumer_detects_that_its_topic_was_recreated()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -126,9 +126,9 @@ public sealed class TopicTests
 
         async Task<(ErrorCode Error, int Epoch, long End)> EpochEndAsync()
         {
-            var answer = (await client.AskAsync<OffsetForLeaderEpochResponse>(
+            var response = (await client.AskAsync<OffsetForLeaderEpochResponse>(
                 new OffsetForLeaderEpochRequest { Topics = [new() { Topic = "t", Partitions = [new() { CurrentLeaderEpoch = -1, LeaderEpoch = epoch }] }] }, 4)).Topics[0].Partitions[0];
-            return ((ErrorCode)answer.ErrorCode, answer.LeaderEpoch, answer.EndOffset);
+            return ((ErrorCode)response.ErrorCode, response.LeaderEpoch, response.EndOffset);
         }
     }
 
@@ -136,7 +136,7 @@ public sealed class TopicTests
     [InlineData("__cluster_metadata")]
     [InlineData("__transaction_state")]
     [InlineData("__consumer_offsets")]
-    public async Task What_the_broker_keeps_for_itself_is_out_of_its_clients_reach(string name)
+    public async Task Clients_cannot_modify_internal_topics(string name)
     {
         using var folder = new TemporaryFolder();
         await using (var node = await BrokerNode.StartAsync(new BrokerNodeOptions { DataFolder = folder.Path }))
@@ -159,7 +159,7 @@ public sealed class TopicTests
     [Theory]
     [InlineData('n')]
     [InlineData('N')]
-    public async Task A_topic_with_the_longest_name_is_deleted_and_made_again(char letter)
+    public async Task Topic_with_the_longest_name_is_deleted_and_recreated(char letter)
     {
         var name = new string(letter, 249);
         await using var node = await BrokerNode.StartAsync();
@@ -178,10 +178,10 @@ public sealed class TopicTests
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
-        var answer = await client.AskAsync<CreateTopicsResponse>(Create(Topic("a.b_c"), Topic("a_b.c"), Topic("a-b_c"), Topic("a.b.cd")), 7);
+        var response = await client.AskAsync<CreateTopicsResponse>(Create(Topic("a.b_c"), Topic("a_b.c"), Topic("a-b_c"), Topic("a.b.cd")), 7);
 
-        Assert.Equal([ErrorCode.None, ErrorCode.InvalidTopicException, ErrorCode.None, ErrorCode.None], answer.Topics.Select(topic => (ErrorCode)topic.ErrorCode));
-        Assert.Contains("a.b_c", answer.Topics[1].ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal([ErrorCode.None, ErrorCode.InvalidTopicException, ErrorCode.None, ErrorCode.None], response.Topics.Select(topic => (ErrorCode)topic.ErrorCode));
+        Assert.Contains("a.b_c", response.Topics[1].ErrorMessage, StringComparison.Ordinal);
         var asked = await client.AskAsync<MetadataResponse>(new MetadataRequest { Topics = [new() { Name = "a_b_c" }], AllowAutoTopicCreation = true }, 12);
         Assert.Equal(ErrorCode.InvalidTopicException, (ErrorCode)asked.Topics[0].ErrorCode);
     }
@@ -189,14 +189,14 @@ public sealed class TopicTests
     [Theory]
     [InlineData(1)]
     [InlineData(12)]
-    public async Task The_first_question_about_a_topic_says_that_it_is_unknown_and_creates_it(short version)
+    public async Task First_Metadata_request_reports_the_topic_unknown_and_creates_it(short version)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
-        var question = new MetadataRequest { Topics = [new() { Name = "new" }], AllowAutoTopicCreation = true };
+        var request = new MetadataRequest { Topics = [new() { Name = "new" }], AllowAutoTopicCreation = true };
 
-        var first = await client.AskAsync<MetadataResponse>(question, version);
-        var second = await client.AskAsync<MetadataResponse>(question, version);
+        var first = await client.AskAsync<MetadataResponse>(request, version);
+        var second = await client.AskAsync<MetadataResponse>(request, version);
 
         Assert.Equal((ErrorCode.UnknownTopicOrPartition, 0), ((ErrorCode)first.Topics[0].ErrorCode, first.Topics[0].Partitions.Count));
         Assert.Equal((ErrorCode.None, 1), ((ErrorCode)second.Topics[0].ErrorCode, second.Topics[0].Partitions.Count));
@@ -251,7 +251,7 @@ public sealed class TopicTests
     }
 
     [Fact]
-    public async Task A_topic_is_not_made_by_asking_for_it_when_that_is_off()
+    public async Task Topic_is_not_auto_created_when_that_is_disabled()
     {
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Set = ["broker.topics.auto-create=off"] });
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -279,16 +279,16 @@ public sealed class TopicTests
 
     private static async Task<(string? Value, bool IsDefault)> SettingAsync(KafkaClient client, string name)
     {
-        var answer = await client.AskAsync<DescribeConfigsResponse>(
+        var response = await client.AskAsync<DescribeConfigsResponse>(
             new DescribeConfigsRequest { Resources = [new() { ResourceType = 2, ResourceName = "t", ConfigurationKeys = [name] }] }, 4);
-        var setting = Assert.Single(answer.Results[0].Configs);
+        var setting = Assert.Single(response.Results[0].Configs);
         Assert.Equal(name, setting.Name);
         return (setting.Value, setting.ConfigSource == 5);
     }
 
     private static async Task<ErrorCode> AlterAsync(KafkaClient client, string topic, params (string Name, sbyte Operation, string? Value)[] configs)
     {
-        var answer = await client.AskAsync<IncrementalAlterConfigsResponse>(
+        var response = await client.AskAsync<IncrementalAlterConfigsResponse>(
             new IncrementalAlterConfigsRequest
             {
                 Resources =
@@ -302,6 +302,6 @@ public sealed class TopicTests
                 ],
             },
             1);
-        return (ErrorCode)answer.Responses[0].ErrorCode;
+        return (ErrorCode)response.Responses[0].ErrorCode;
     }
 }

@@ -45,7 +45,7 @@ public sealed class ShareCleanupTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Compaction_skips_only_replaced_records_and_their_keys_go_on()
+    public async Task Compaction_skips_only_replaced_records_and_their_keys_continue()
     {
         await CreateAsync((ShareSettingNames.Ordering, "key"));
         await WriteAsync("ax bx cx dx ay az by");

@@ -71,7 +71,7 @@ public sealed class ShareDeliveryTests(ShareNode node) : IClassFixture<ShareNode
     }
 
     [Fact]
-    public async Task A_record_that_crashes_its_consumer_comes_alone_in_the_end_and_is_archived()
+    public async Task Poison_record_is_finally_delivered_alone_and_archived()
     {
         await node.CreateAsync("poison", ["a", "b", "c", "d"]);
         foreach (var (i, expected) in "a1 b1 c1 d1,a2 b2 c2 d2,a3 b3 c3 d3,a4 b4,a5,b5,c4".Split(',').Index())
@@ -121,7 +121,7 @@ public sealed class ShareDeliveryTests(ShareNode node) : IClassFixture<ShareNode
     [Theory]
     [InlineData(CompressionCodec.None)]
     [InlineData(CompressionCodec.Zstd)]
-    public async Task A_key_waits_for_its_earlier_record_through_the_back_off_while_other_keys_go_on(CompressionCodec codec)
+    public async Task Key_waits_for_its_earlier_record_during_the_backoff_while_other_keys_continue(CompressionCodec codec)
     {
         var name = $"keys-{codec}";
         await node.CreateAsync(name, [], (ShareSettingNames.Ordering, "key"), (ShareSettingNames.Backoff, "60000"));

@@ -82,7 +82,7 @@ public sealed class ClockStateTests
     }
 
     [Fact]
-    public void A_node_that_is_cut_off_goes_on_by_elapsed_time()
+    public void Isolated_node_continues_by_elapsed_time()
     {
         Round(3, 0, 0);
         _own = Year;
@@ -182,7 +182,7 @@ public sealed class ClockStateTests
     }
 
     [Fact]
-    public void A_lone_node_takes_a_short_gap_for_downtime_and_waits_out_a_long_one_across_restarts()
+    public void Lone_node_treats_a_short_gap_as_downtime_and_waits_out_a_long_one_across_restarts()
     {
         RunAlone(Minute);
         Restart(downtime: 50 * Minute);

@@ -13,7 +13,7 @@ public sealed class DataFolderTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void A_folder_is_the_same_each_time()
+    public void Data_directory_keeps_its_identity()
     {
         var id = Claim(1);
 
@@ -22,7 +22,7 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
-    public void Folders_of_before_there_were_ids_get_one()
+    public void Legacy_directory_without_an_id_gets_one()
     {
         File.WriteAllText(Identity, "node.id=1\n");
 
@@ -35,7 +35,7 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_keeps_its_id_when_it_gets_a_format()
+    public void Directory_keeps_its_id_when_it_gets_a_format_version()
     {
         File.WriteAllText(Identity, "node.id=1\nfolder.id=0f8fad5b-d9cb-469f-a165-70867728950e\n");
 
@@ -44,7 +44,7 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
-    public void A_newer_versions_folder_is_refused_and_left_alone()
+    public void Directory_of_a_newer_version_is_rejected_and_untouched()
     {
         const string Content = "node.id=1\nfolder.id=0f8fad5b-d9cb-469f-a165-70867728950e\nformat=999\n";
         File.WriteAllText(Identity, Content);
@@ -54,7 +54,7 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
-    public void What_a_crash_left_of_the_first_start_is_no_obstacle()
+    public void Leftovers_of_a_crashed_first_start_are_harmless()
     {
         File.WriteAllText(Identity + ".new", "node.id=9\nfold");
 
@@ -62,7 +62,7 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
-    public void Another_nodes_folder_is_refused()
+    public void Directory_of_another_node_is_rejected()
     {
         Claim(1);
 
@@ -81,7 +81,7 @@ public sealed class DataFolderTests : IDisposable
     [InlineData("node.id=1\nfolder.id=00000000-0000-0000-0000-000000000000\n")]
     [InlineData("folder.id=0f8fad5b-d9cb-469f-a165-70867728950e\n")]
     [InlineData("node.id=1\nfolder.id=0f8fad5b-d9cb-469f-a165-70867728950e\nformat=one\n")]
-    public void A_damaged_identity_is_refused_and_left_alone(string content)
+    public void Corrupt_identity_is_rejected_and_untouched(string content)
     {
         File.WriteAllText(Identity, content);
 

@@ -9,10 +9,10 @@ public sealed class PartitionFolderTests
     [InlineData("orders", "orders-3")]
     [InlineData("pay.ments_-1", "pay.ments_-1-3")]
     [InlineData("Orders", "Orders~b7e8acdd522e6190-3")]
-    public void A_folder_is_called_as_its_partition(string topic, string folder) => Assert.Equal(folder, NameOf(topic));
+    public void Folder_is_named_after_its_partition(string topic, string folder) => Assert.Equal(folder, NameOf(topic));
 
     [Fact]
-    public void Names_that_differ_only_in_case_have_folders_that_differ_in_more()
+    public void Names_that_differ_only_in_case_get_case_insensitively_distinct_folders()
     {
         string[] topics = ["orders", "Orders", "ORDERS", "oRders", "ordersX", "orders-x"];
         var longest = new string('n', 248);
@@ -33,10 +33,10 @@ public sealed class PartitionFolderTests
     [InlineData("Orders-3.0a1b.stray")]
     [InlineData("Something")]
     [InlineData("-3")]
-    public void What_has_its_name_keeps_it(string folder) => Assert.Null(PartitionFolder.NewNameOf(folder));
+    public void Correctly_named_folder_keeps_its_name(string folder) => Assert.Null(PartitionFolder.NewNameOf(folder));
 
     [Fact]
-    public void Folders_of_before_get_the_name_they_would_have_now() => Assert.Equal(NameOf("Or-Ders"), PartitionFolder.NewNameOf("Or-Ders-3"));
+    public void Legacy_folders_are_renamed_to_the_current_scheme() => Assert.Equal(NameOf("Or-Ders"), PartitionFolder.NewNameOf("Or-Ders-3"));
 
     private static string NameOf(string topic) => PartitionFolder.NameOf(new TopicPartition(topic, 3));
 }

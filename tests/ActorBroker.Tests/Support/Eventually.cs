@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Support;
 /// <remarks>A single poll that outlasts the overall timeout also fails.</remarks>
 internal static class Eventually
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(50);
 
@@ -38,31 +38,31 @@ internal static class Eventually
         Func<Task<T>> value, Func<T, bool> isWanted, TimeSpan? within = null,
         [CallerArgumentExpression(nameof(value))] string what = "", [CallerArgumentExpression(nameof(isWanted))] string wanted = "")
     {
-        var patience = within ?? Patience;
+        var timeout = within ?? TimeLimit;
         var began = Stopwatch.GetTimestamp();
         var last = "nothing";
         for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
         {
-            var seen = await AnswerAsync(value());
+            var seen = await RespondAsync(value());
             if (isWanted(seen)) return seen;
             last = Text(seen);
-            if (Stopwatch.GetElapsedTime(began) >= patience) throw Late(last);
+            if (Stopwatch.GetElapsedTime(began) >= timeout) throw Late(last);
             await Task.Delay(pause);
         }
 
-        async Task<T> AnswerAsync(Task<T> answer)
+        async Task<T> RespondAsync(Task<T> response)
         {
             try
             {
-                return await answer.WaitAsync(patience);
+                return await response.WaitAsync(timeout);
             }
-            catch (TimeoutException) when (!answer.IsCompleted)
+            catch (TimeoutException) when (!response.IsCompleted)
             {
                 throw Late($"no answer, {last} before");
             }
         }
 
-        TimeoutException Late(string seen) => new($"{what}: not {wanted} within {patience.TotalSeconds} s. Last seen: {seen}");
+        TimeoutException Late(string seen) => new($"{what}: not {wanted} within {timeout.TotalSeconds} s. Last seen: {seen}");
     }
 
     private static string Text(object? value) => value is IEnumerable all and not string ? $"[{string.Join(", ", all.Cast<object?>())}]" : $"{value ?? "null"}";

@@ -5,7 +5,7 @@ public sealed class EventuallyTests
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(50);
 
     [Fact]
-    public async Task What_becomes_true_is_waited_for()
+    public async Task Waits_until_the_condition_is_true()
     {
         var asked = 0;
         await Eventually.TrueAsync(() => ++asked == 3);
@@ -14,7 +14,7 @@ public sealed class EventuallyTests
     }
 
     [Fact]
-    public async Task What_does_not_come_is_named_with_what_was_there()
+    public async Task Timeout_names_the_condition_and_the_last_value()
     {
         int[] seen = [1, 2];
         var late = await Assert.ThrowsAsync<TimeoutException>(() => Eventually.GetAsync(() => seen, numbers => numbers.Length > 2, Soon));
@@ -22,13 +22,13 @@ public sealed class EventuallyTests
     }
 
     [Fact]
-    public async Task A_question_without_an_answer_is_given_up()
+    public async Task Hanging_poll_times_out()
     {
         var late = await Assert.ThrowsAsync<TimeoutException>(() => Eventually.TrueAsync(() => new TaskCompletionSource<bool>().Task, Soon, "an answer"));
         Assert.Equal("an answer: not true within 0.05 s. Last seen: no answer, nothing before", late.Message);
     }
 
     [Fact]
-    public Task An_error_is_not_waited_out() => Assert.ThrowsAsync<InvalidOperationException>(
+    public Task Exception_is_not_retried() => Assert.ThrowsAsync<InvalidOperationException>(
         () => Eventually.TrueAsync(() => Task.FromException<bool>(new InvalidOperationException("wrong"))));
 }

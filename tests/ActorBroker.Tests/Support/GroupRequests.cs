@@ -8,8 +8,8 @@ internal static class GroupRequests
 {
     public static async Task FindCoordinatorAsync(this KafkaClient client)
     {
-        var answer = await client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "any" }, 2);
-        Assert.Equal(0, answer.ErrorCode);
+        var response = await client.AskAsync<FindCoordinatorResponse>(new FindCoordinatorRequest { Key = "any" }, 2);
+        Assert.Equal(0, response.ErrorCode);
     }
 
     /// <summary>Joins as a new member, in two steps if the version requires it. Metadata is one byte, 5.</summary>
@@ -23,16 +23,16 @@ internal static class GroupRequests
             ProtocolType = "consumer",
             Protocols = [new() { Name = "range", Metadata = new byte[] { 5 } }],
         };
-        var answer = await client.AskAsync<JoinGroupResponse>(request, version);
+        var response = await client.AskAsync<JoinGroupResponse>(request, version);
         if (version >= 4)
         {
-            Assert.Equal(ErrorCode.MemberIdRequired, (ErrorCode)answer.ErrorCode);
-            request.MemberId = answer.MemberId;
-            answer = await client.AskAsync<JoinGroupResponse>(request, version);
+            Assert.Equal(ErrorCode.MemberIdRequired, (ErrorCode)response.ErrorCode);
+            request.MemberId = response.MemberId;
+            response = await client.AskAsync<JoinGroupResponse>(request, version);
         }
 
-        Assert.Equal(ErrorCode.None, (ErrorCode)answer.ErrorCode);
-        return answer;
+        Assert.Equal(ErrorCode.None, (ErrorCode)response.ErrorCode);
+        return response;
     }
 
     /// <summary>The only member submits its own assignment: one byte, 6.</summary>
@@ -63,10 +63,10 @@ internal static class GroupRequests
         var request = version < 8
             ? new OffsetFetchRequest { GroupId = group, Topics = topic is null ? null : [new() { Name = topic, PartitionIndexes = [.. partitions] }] }
             : new OffsetFetchRequest { Groups = [new() { GroupId = group, Topics = topic is null ? null : [new() { Name = topic, PartitionIndexes = [.. partitions] }] }] };
-        var answer = await client.AskAsync<OffsetFetchResponse>(request, version);
-        Assert.Equal(0, answer.ErrorCode);
+        var response = await client.AskAsync<OffsetFetchResponse>(request, version);
+        Assert.Equal(0, response.ErrorCode);
         return version < 8
-            ? [.. answer.Topics.SelectMany(each => each.Partitions).Select(each => (each.PartitionIndex, each.CommittedOffset))]
-            : [.. answer.Groups[0].Topics.SelectMany(each => each.Partitions).Select(each => (each.PartitionIndex, each.CommittedOffset))];
+            ? [.. response.Topics.SelectMany(each => each.Partitions).Select(each => (each.PartitionIndex, each.CommittedOffset))]
+            : [.. response.Groups[0].Topics.SelectMany(each => each.Partitions).Select(each => (each.PartitionIndex, each.CommittedOffset))];
     }
 }

@@ -13,7 +13,7 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
     /// <summary>The last versions that name topics; later ones have their ids.</summary>
     private static readonly Dictionary<ApiKey, short> ByName = new() { [ApiKey.Fetch] = 12, [ApiKey.OffsetCommit] = 9, [ApiKey.OffsetFetch] = 9 };
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
     private readonly TcpClient _tcp = new() { NoDelay = true };
     private readonly Queue<(ApiKey Key, short Version, int CorrelationId)> _expected = new();
     private int _correlationId;
@@ -55,8 +55,8 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
     public static byte[] Frame(IRequest request) => Frame(request, VersionOf(request.Api), 1);
 
     /// <summary>Decodes the response to a <see cref="Frame(IRequest)"/>.</summary>
-    public static T Decode<T>(ApiKey api, byte[] answer)
-        where T : IResponse => Decode<T>(api, VersionOf(api), 1, answer);
+    public static T Decode<T>(ApiKey api, byte[] response)
+        where T : IResponse => Decode<T>(api, VersionOf(api), 1, response);
 
     /// <summary>Sends a request and waits for its response.</summary>
     public async Task<T> AskAsync<T>(IRequest request, short version)
@@ -70,15 +70,15 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
     public async Task<T> AskAsync<T>(IRequest request, CancellationToken end)
         where T : IResponse => Decode<T>(request.Api, await ExchangeAsync(Frame(request), end));
 
-    public async Task SendAsync(IRequest request, short version, bool expectAnswer = true)
+    public async Task SendAsync(IRequest request, short version, bool expectResponse = true)
     {
         var frame = Frame(request, version, ++_correlationId, ClientId);
-        if (expectAnswer)
+        if (expectResponse)
         {
             _expected.Enqueue((request.Api, version, _correlationId));
         }
 
-        await Stream.WriteAsync(frame).AsTask().WaitAsync(Patience);
+        await Stream.WriteAsync(frame).AsTask().WaitAsync(TimeLimit);
     }
 
     /// <summary>Reads the next response, which must belong to the oldest pending request.</summary>
@@ -93,10 +93,10 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
     /// <summary>The bytes of the next frame, without its length; null when the connection is closed.</summary>
     public async Task<byte[]?> ReadFrameAsync()
     {
-        using var patience = new CancellationTokenSource(Patience);
+        using var timeout = new CancellationTokenSource(TimeLimit);
         try
         {
-            return await ReceiveAsync(patience.Token);
+            return await ReceiveAsync(timeout.Token);
         }
         catch (IOException)
         {
@@ -154,9 +154,9 @@ internal sealed class KafkaClient : IAsyncDisposable, IDisposable
         where T : IResponse
     {
         var reader = new WireReader(frame);
-        var body = ResponseDecoder.Decode(api, version, ref reader, out var answered);
-        return answered == correlationId && reader.Error == WireError.None && reader.Remaining == 0 && body is T response
+        var body = ResponseDecoder.Decode(api, version, ref reader, out var responded);
+        return responded == correlationId && reader.Error == WireError.None && reader.Remaining == 0 && body is T response
             ? response
-            : throw new InvalidDataException($"the answer to {api} v{version} cannot be read: {reader.Error}, {reader.Remaining} bytes too many, to request {answered} of {correlationId}");
+            : throw new InvalidDataException($"the answer to {api} v{version} cannot be read: {reader.Error}, {reader.Remaining} bytes too many, to request {responded} of {correlationId}");
     }
 }

@@ -73,9 +73,9 @@ internal static class KafkaRequests
     /// <summary>Produces one batch with acks=all; its base offset.</summary>
     public static async Task<long> ProduceAsync(this KafkaClient client, string topic, int partition, params string[] values)
     {
-        var answer = await client.ProduceBatchAsync(topic, partition, Batch(values));
-        Assert.Equal(ErrorCode.None, (ErrorCode)answer.ErrorCode);
-        return answer.BaseOffset;
+        var response = await client.ProduceBatchAsync(topic, partition, Batch(values));
+        Assert.Equal(ErrorCode.None, (ErrorCode)response.ErrorCode);
+        return response.BaseOffset;
     }
 
     public static async Task<ProduceResponse.PartitionProduceResponse> ProduceBatchAsync(this KafkaClient client, string topic, int partition, byte[] batch)
@@ -91,9 +91,9 @@ internal static class KafkaRequests
         while (true)
         {
             var response = await client.AskAsync<FetchResponse>(Fetch(topic, partition, from), 11);
-            var answer = response.Responses[0].Partitions[0];
-            Assert.Equal(ErrorCode.None, (ErrorCode)answer.ErrorCode);
-            if (answer.Records is not { Length: > 0 } records)
+            var reply = response.Responses[0].Partitions[0];
+            Assert.Equal(ErrorCode.None, (ErrorCode)reply.ErrorCode);
+            if (reply.Records is not { Length: > 0 } records)
             {
                 return values;
             }

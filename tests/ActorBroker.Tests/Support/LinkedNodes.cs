@@ -25,8 +25,8 @@ internal sealed class LinkedNodes : IAsyncDisposable
     private readonly PeerIdentity _sender = new(Sender, new PeerKey(new byte[PeerKey.Bytes]), [], new SocketPeerNetwork());
     private readonly PeerTicket _ticket;
 
-    /// <param name="onMail">Handles the partition's messages; null: they go to <see cref="Mails"/>.</param> <param name="clock">For the timeouts of the link; null: the real clock.</param>
-    public LinkedNodes(Action<ReplicaMail>? onMail = null, TimeProvider? clock = null)
+    /// <param name="onEnvelope">Handles the partition's messages; null: they go to <see cref="Envelopes"/>.</param> <param name="clock">For the timeouts of the link; null: the real clock.</param>
+    public LinkedNodes(Action<ReplicaEnvelope>? onEnvelope = null, TimeProvider? clock = null)
     {
         var config = NodeConfig.Build(new BrokerNodeOptions { Set = ["akka.actor.provider=local", "akka.loglevel=WARNING", "akka.stdout-loglevel=OFF", "akka.loggers=[]"] });
         var read = BrokerSettings.Read(config);
@@ -36,7 +36,7 @@ internal sealed class LinkedNodes : IAsyncDisposable
             TopicId, "orders", false, [new PartitionImage(0, [new NodeId(Receiver)], new NodeId(Receiver), new LeaderEpoch(1))], ImmutableDictionary<string, string>.Empty);
         var (image, directory) = (new PublishedImage(), new PartitionDirectory());
         image.Publish(ClusterImage.Empty.With(topic));
-        directory.Set(new TopicPartition("orders", 0), new PartitionRoute(Tell(onMail ?? (mail => Mails.Writer.TryWrite(mail))), PartitionRole.Follower, new LeaderEpoch(1), TopicId, read.TopicDefaults, null));
+        directory.Set(new TopicPartition("orders", 0), new PartitionRoute(Tell(onEnvelope ?? (envelope => Envelopes.Writer.TryWrite(envelope))), PartitionRole.Follower, new LeaderEpoch(1), TopicId, read.TopicDefaults, null));
 
         var key = new PeerKey([1, .. new byte[PeerKey.Bytes - 1]]);
         var listeners = SocketListener.Bind(read.Kafka.Listeners[0] with { Host = "127.0.0.1", Port = 0 });
@@ -44,12 +44,12 @@ internal sealed class LinkedNodes : IAsyncDisposable
         var services = new NodeServices(
             new NodeId(Receiver), new ClusterMetadata(image, ActorRefs.Nobody), directory, ActorRefs.Nobody, ActorRefs.Nobody, read.Kafka, read.TopicDefaults, AutoCreate: false,
             new NodeStorage(new DiskFiles(), "nowhere", TimeProvider.System),
-            new PeerServices(new PeerIdentity(Receiver, key, [], new SocketPeerNetwork()), Tell<PeerDelivery>(letters => Letters.Writer.TryWrite(letters)), new ReplicaDoor(image, directory, Tell<PeerHeartbeat>(heartbeat => Heartbeats.Writer.TryWrite(heartbeat)))));
+            new PeerServices(new PeerIdentity(Receiver, key, [], new SocketPeerNetwork()), Tell<PeerDelivery>(letters => ControllerMessages.Writer.TryWrite(letters)), new InboundReplicaRouter(image, directory, Tell<PeerHeartbeat>(heartbeat => Heartbeats.Writer.TryWrite(heartbeat)))));
         var (served, table) = ((IReadOnlyList<IClientListener>)listeners, RequestTable.Default());
         _system.ActorOf(Props.Create(() => new KafkaListenerActor(served, services, table)), "kafka");
         Limits = services.Limits;
 
-        _ticket = new PeerTicket(Receiver, [new PeerPlace("127.0.0.1", listeners[0].Port)], key.TicketFor(Sender));
+        _ticket = new PeerTicket(Receiver, [new PeerEndpoint("127.0.0.1", listeners[0].Port)], key.TicketFor(Sender));
         var (sender, serializer) = (_sender, new ControllerSerializer(null!) { IsForLinks = true });
         var time = clock ?? TimeProvider.System;
         Link = _system.ActorOf(Props.Create(() => new PeerLinkActor(sender, Receiver, serializer, time)).WithDispatcher("broker.control-dispatcher"), "node-2");
@@ -65,13 +65,13 @@ internal sealed class LinkedNodes : IAsyncDisposable
     public NodeLimits Limits { get; }
 
     /// <summary>Messages that the partition received.</summary>
-    public Channel<ReplicaMail> Mails { get; } = Channel.CreateUnbounded<ReplicaMail>();
+    public Channel<ReplicaEnvelope> Envelopes { get; } = Channel.CreateUnbounded<ReplicaEnvelope>();
 
     /// <summary>Node-level heartbeats, shared by all partitions.</summary>
     public Channel<PeerHeartbeat> Heartbeats { get; } = Channel.CreateUnbounded<PeerHeartbeat>();
 
     /// <summary>Messages that the controller received.</summary>
-    public Channel<PeerDelivery> Letters { get; } = Channel.CreateUnbounded<PeerDelivery>();
+    public Channel<PeerDelivery> ControllerMessages { get; } = Channel.CreateUnbounded<PeerDelivery>();
 
     /// <summary>Logged warnings.</summary>
     public Channel<Warning> Warnings { get; } = Channel.CreateUnbounded<Warning>();
@@ -86,7 +86,7 @@ internal sealed class LinkedNodes : IAsyncDisposable
     }
 
     /// <summary>The records from an offset on, as many as there are bytes.</summary>
-    public static ReplicaMail Append(long offset, byte[] records) => new(
+    public static ReplicaEnvelope Append(long offset, byte[] records) => new(
         TopicId, 0, 0, new AppendRequest(new ReplicaId(Sender), new ReplicaId(Receiver), 1, offset, 1, offset + records.Length, 1, [], 0, 0, 0), BatchLease.CopyOf(records));
 
     public async ValueTask DisposeAsync()

@@ -9,10 +9,10 @@ namespace ActorBroker.Tests.Support;
 /// <summary>A client without a socket: one request, one response.</summary>
 internal sealed class ProbedConnection : IClientConnection
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromSeconds(30);
     private readonly Channel<byte[]> _requests = Channel.CreateUnbounded<byte[]>();
     private ReadOnlyMemory<byte> _unread;
-    private TaskCompletionSource<byte[]> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource<byte[]> _response = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public string Client => "test";
 
@@ -36,8 +36,8 @@ internal sealed class ProbedConnection : IClientConnection
             throw new EndOfStreamException("the connection was closed before the request");
         }
 
-        var frame = await _answer.Task.WaitAsync(Patience);
-        _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var frame = await _response.Task.WaitAsync(TimeLimit);
+        _response = new(TaskCreationOptions.RunContinuationsAsynchronously);
         return Decode<TResponse>(request, version, frame.AsMemory(FrameReader.LengthBytes));
     }
 
@@ -74,7 +74,7 @@ internal sealed class ProbedConnection : IClientConnection
 
     public ValueTask<bool> SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> segments)
     {
-        _answer.SetResult([.. segments.SelectMany(segment => segment.ToArray())]);
+        _response.SetResult([.. segments.SelectMany(segment => segment.ToArray())]);
         return ValueTask.FromResult(true);
     }
 
@@ -82,7 +82,7 @@ internal sealed class ProbedConnection : IClientConnection
     {
         IsClosed = true;
         _requests.Writer.TryComplete();
-        _answer.TrySetException(new EndOfStreamException("the connection was closed before the answer"));
+        _response.TrySetException(new EndOfStreamException("the connection was closed before the answer"));
     }
 
     private static TResponse Decode<TResponse>(IRequest request, short version, ReadOnlyMemory<byte> frame)

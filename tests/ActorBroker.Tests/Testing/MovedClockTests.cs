@@ -5,9 +5,9 @@ namespace ActorBroker.Tests.Testing;
 public sealed class MovedClockTests
 {
     [Fact]
-    public void Time_passes_while_the_given_clock_stands_and_jumps_when_it_is_moved()
+    public void Time_passes_while_the_given_clock_is_stopped_and_jumps_when_it_advances()
     {
-        var given = new StandingClock();
+        var given = new StoppedClock();
         using var clock = new MovedClock(given, () => { });
         var began = clock.GetTimestamp();
         SpinWait.SpinUntil(() => clock.GetElapsedTime(began) > TimeSpan.FromMilliseconds(1));
@@ -22,10 +22,10 @@ public sealed class MovedClockTests
     }
 
     [Fact]
-    public void Only_a_clock_that_went_further_than_time_tells_so()
+    public void Only_a_clock_that_advanced_beyond_elapsed_time_signals_a_jump()
     {
         var moved = 0;
-        var given = new StandingClock();
+        var given = new StoppedClock();
         using var clock = new MovedClock(given, () => moved++);
         given.Call();
         Assert.Equal(0, moved);
@@ -36,7 +36,7 @@ public sealed class MovedClockTests
     }
 
     /// <summary>A clock whose timer fires only on the test's command.</summary>
-    private sealed class StandingClock : TimeProvider, ITimer
+    private sealed class StoppedClock : TimeProvider, ITimer
     {
         private Action? _call;
 

@@ -20,19 +20,19 @@ public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Each_kind_is_refused_in_its_own_form_in_every_version(ApiKey kind)
+    public async Task Each_request_type_fails_with_its_own_response_in_every_version(ApiKey kind)
     {
         await using var client = await KafkaClient.ConnectAsync(shared.Node);
         using var fault = shared.Node.Faults.Refuse(kind, ErrorCode.PolicyViolation);
         var served = RequestTable.Default().Find(kind)!;
         for (var version = served.Min; version <= served.Max; version++)
         {
-            var answer = await client.AskAsync<IResponse>((IRequest)Sample(typeof(IRequest).Assembly.GetType($"{typeof(IRequest).Namespace}.{kind}Request")!), version);
+            var response = await client.AskAsync<IResponse>((IRequest)Sample(typeof(IRequest).Assembly.GetType($"{typeof(IRequest).Namespace}.{kind}Request")!), version);
 
-            var errors = MessageValues.Of(answer, "ErrorCode").Concat(MessageValues.Of(answer, "PartitionErrorCode")).Cast<short>().ToArray();
+            var errors = MessageValues.Of(response, "ErrorCode").Concat(MessageValues.Of(response, "PartitionErrorCode")).Cast<short>().ToArray();
             Assert.Contains((short)ErrorCode.PolicyViolation, errors);
             Assert.All(errors, error => Assert.True(error is 0 or (short)ErrorCode.PolicyViolation));
-            Assert.All(Identities.SelectMany(identity => MessageValues.Of(answer, identity)), value => Assert.True(value is Name or Number or ""));
+            Assert.All(Identities.SelectMany(identity => MessageValues.Of(response, identity)), value => Assert.True(value is Name or Number or ""));
         }
 
         Assert.Equal(served.Max - served.Min + 1, fault.Felt);
@@ -40,7 +40,7 @@ public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
     }
 
     [Fact]
-    public async Task An_answer_names_what_was_asked_for_and_gives_no_offset()
+    public async Task Error_response_names_the_requested_items_and_has_no_offset()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -56,12 +56,12 @@ public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
     }
 
     [Fact]
-    public async Task A_producer_that_wants_no_answer_loses_its_connection_instead()
+    public async Task Acks_zero_producer_is_disconnected_instead()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
         node.Faults.Refuse(ApiKey.Produce, ErrorCode.NotEnoughReplicas);
-        await client.SendAsync(KafkaRequests.Produce(Name, 0, KafkaRequests.Batch("a"), acks: 0), 9, expectAnswer: false);
+        await client.SendAsync(KafkaRequests.Produce(Name, 0, KafkaRequests.Batch("a"), acks: 0), 9, expectResponse: false);
         Assert.Null(await client.ReadFrameAsync());
     }
 
@@ -86,7 +86,7 @@ public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
     }
 
     [Fact]
-    public async Task A_leader_that_was_lost_leads_again_in_a_new_term_with_all_it_had()
+    public async Task Lost_leader_returns_in_a_new_term_with_all_its_records()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -109,7 +109,7 @@ public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
     }
 
     [Fact]
-    public async Task A_partition_that_nobody_has_used_loses_its_leader_too_and_a_node_ends_without_it()
+    public async Task Unused_partition_loses_its_leader_too_and_the_node_can_stop_without_it()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -122,7 +122,7 @@ public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
     }
 
     [Fact]
-    public async Task A_group_has_no_coordinator_while_the_partition_that_keeps_it_has_no_leader_and_then_knows_its_positions()
+    public async Task Group_has_no_coordinator_while_its_partition_is_leaderless_and_keeps_its_offsets()
     {
         await using var node = await BrokerNode.StartAsync(new() { Set = ["broker.groups.offsets-partitions=1"] });
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -144,7 +144,7 @@ public sealed class NodeFaultsTests(PlainNode shared) : IClassFixture<PlainNode>
     }
 
     [Fact]
-    public async Task What_cannot_be_ordered_is_refused_at_the_call()
+    public async Task Invalid_fault_is_rejected_at_the_call()
     {
         await using var node = await BrokerNode.StartAsync();
         Assert.Contains("not served", Assert.Throws<ArgumentException>(() => node.Faults.Drop(ApiKey.Vote)).Message, StringComparison.Ordinal);

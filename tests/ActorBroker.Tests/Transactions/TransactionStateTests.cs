@@ -12,7 +12,7 @@ public sealed class TransactionStateTests
     private static readonly TopicPartition Second = new("b", 3);
 
     [Fact]
-    public void A_new_id_needs_a_producer_id_that_nobody_has()
+    public void New_transactional_id_needs_an_unused_producer_id()
     {
         Assert.Equal(TransactionError.NeedsProducerId, TransactionState.None.Begin(Timeout, -1, -1, -1, Now).Error);
 
@@ -22,7 +22,7 @@ public sealed class TransactionStateTests
     }
 
     [Fact]
-    public void Whoever_begins_anew_shuts_out_those_before()
+    public void New_producer_instance_fences_earlier_ones()
     {
         var second = After(Begun().Begin(Timeout, -1, -1, -1, Now));
 
@@ -33,7 +33,7 @@ public sealed class TransactionStateTests
     }
 
     [Fact]
-    public void A_producer_that_raises_its_epoch_may_ask_again()
+    public void Epoch_bump_can_be_retried()
     {
         var raised = After(Begun().Begin(Timeout, 7, 0, -1, Now));
 
@@ -43,7 +43,7 @@ public sealed class TransactionStateTests
     }
 
     [Fact]
-    public void An_open_transaction_is_aborted_when_somebody_begins_anew()
+    public void Open_transaction_is_aborted_when_a_new_instance_initializes()
     {
         var step = Open(First).Begin(Timeout, -1, -1, -1, Now);
 
@@ -60,7 +60,7 @@ public sealed class TransactionStateTests
         Assert.Equal(Now, open.StartedAt);
         Assert.Equal(TransactionError.None, open.Check(7, 0, Second));
         Assert.Equal(new TransactionStep(TransactionError.None), open.Add(7, 0, [Second], Now));
-        var ending = After(open.End(7, 0, isCommitted: true, rises: false, -1, Now));
+        var ending = After(open.End(7, 0, isCommitted: true, bumpsEpoch: false, -1, Now));
         Assert.Equal(TransactionError.ConcurrentTransactions, ending.Add(7, 0, [First], Now).Error);
         Assert.Equal([First, Second], ending.Partitions.OrderBy(partition => partition.Topic));
         var ended = ending.Complete(Now);
@@ -69,25 +69,25 @@ public sealed class TransactionStateTests
     }
 
     [Fact]
-    public void The_end_may_be_asked_for_again_and_not_be_another_one()
+    public void EndTxn_can_be_retried_but_not_with_another_result()
     {
-        var ended = After(Open(First).End(7, 0, isCommitted: true, rises: false, -1, Now)).Complete(Now);
+        var ended = After(Open(First).End(7, 0, isCommitted: true, bumpsEpoch: false, -1, Now)).Complete(Now);
 
-        Assert.Equal(TransactionError.None, ended.End(7, 0, isCommitted: true, rises: false, -1, Now).Error);
-        Assert.Equal(TransactionError.InvalidTransactionState, ended.End(7, 0, isCommitted: false, rises: false, -1, Now).Error);
-        Assert.Equal(TransactionError.InvalidTransactionState, Begun().End(7, 0, isCommitted: true, rises: false, -1, Now).Error);
+        Assert.Equal(TransactionError.None, ended.End(7, 0, isCommitted: true, bumpsEpoch: false, -1, Now).Error);
+        Assert.Equal(TransactionError.InvalidTransactionState, ended.End(7, 0, isCommitted: false, bumpsEpoch: false, -1, Now).Error);
+        Assert.Equal(TransactionError.InvalidTransactionState, Begun().End(7, 0, isCommitted: true, bumpsEpoch: false, -1, Now).Error);
     }
 
     [Theory, InlineData(true), InlineData(false)]
-    public void In_version_2_the_epoch_rises_with_each_transaction(bool isCommitted)
+    public void Version_2_bumps_the_epoch_with_each_transaction(bool isCommitted)
     {
-        var ending = After(Open(First).End(7, 0, isCommitted, rises: true, -1, Now));
+        var ending = After(Open(First).End(7, 0, isCommitted, bumpsEpoch: true, -1, Now));
         Assert.Equal(1, ending.Epoch);
-        Assert.Equal(TransactionError.ConcurrentTransactions, ending.End(7, 0, isCommitted, rises: true, -1, Now).Error);
+        Assert.Equal(TransactionError.ConcurrentTransactions, ending.End(7, 0, isCommitted, bumpsEpoch: true, -1, Now).Error);
         var ended = ending.Complete(Now);
 
-        Assert.Equal(new TransactionStep(TransactionError.None), ended.End(7, 0, isCommitted, rises: true, -1, Now));
-        Assert.Equal(TransactionError.InvalidTransactionState, ended.End(7, 0, !isCommitted, rises: true, -1, Now).Error);
+        Assert.Equal(new TransactionStep(TransactionError.None), ended.End(7, 0, isCommitted, bumpsEpoch: true, -1, Now));
+        Assert.Equal(TransactionError.InvalidTransactionState, ended.End(7, 0, !isCommitted, bumpsEpoch: true, -1, Now).Error);
         Assert.Equal(TransactionError.ProducerFenced, ended.Add(7, 0, [First], Now).Error);
         Assert.Equal(TransactionStatus.Ongoing, After(ended.Add(7, 1, [First], Now)).Status);
     }
@@ -95,31 +95,31 @@ public sealed class TransactionStateTests
     [Fact]
     public void In_version_2_a_transaction_that_wrote_nothing_ends_at_once()
     {
-        var ended = After(Begun().End(7, 0, isCommitted: false, rises: true, -1, Now));
+        var ended = After(Begun().End(7, 0, isCommitted: false, bumpsEpoch: true, -1, Now));
 
         Assert.Equal((TransactionStatus.CompleteAbort, (short)1), (ended.Status, ended.Epoch));
     }
 
     [Fact]
-    public void When_the_epochs_are_used_up_the_producer_gets_another_id()
+    public void Exhausted_epochs_give_the_producer_a_new_id()
     {
         var last = Open(First) with { Epoch = short.MaxValue - 1 };
-        Assert.Equal(TransactionError.NeedsProducerId, last.End(7, last.Epoch, isCommitted: true, rises: true, -1, Now).Error);
+        Assert.Equal(TransactionError.NeedsProducerId, last.End(7, last.Epoch, isCommitted: true, bumpsEpoch: true, -1, Now).Error);
 
-        var ending = After(last.End(7, last.Epoch, isCommitted: true, rises: true, 20, Now));
+        var ending = After(last.End(7, last.Epoch, isCommitted: true, bumpsEpoch: true, 20, Now));
         Assert.Equal((7L, short.MaxValue, 20L), (ending.ProducerId, ending.Epoch, ending.NextProducerId));
         Assert.Equal((20L, (short)0), ending.Successor);
         var ended = ending.Complete(Now);
 
         Assert.Equal((20L, (short)0), (ended.ProducerId, ended.Epoch));
-        Assert.Equal(new TransactionStep(TransactionError.None), ended.End(7, last.Epoch, isCommitted: true, rises: true, -1, Now));
+        Assert.Equal(new TransactionStep(TransactionError.None), ended.End(7, last.Epoch, isCommitted: true, bumpsEpoch: true, -1, Now));
         Assert.Equal(20, After((Begun() with { Epoch = short.MaxValue - 1 }).Begin(Timeout, -1, -1, 20, Now)).ProducerId);
     }
 
     [Fact]
-    public void What_is_stored_is_read_as_it_was()
+    public void Stored_state_round_trips()
     {
-        foreach (var state in new[] { Begun(), Open(First, Second), After(Open(First).End(7, 0, isCommitted: true, rises: true, -1, Now)) with { NextProducerId = 9, FormerProducerId = 3 } })
+        foreach (var state in new[] { Begun(), Open(First, Second), After(Open(First).End(7, 0, isCommitted: true, bumpsEpoch: true, -1, Now)) with { NextProducerId = 9, FormerProducerId = 3 } })
         {
             var read = TransactionRecords.ReadValue(TransactionRecords.ValueOf(state));
 

@@ -30,7 +30,7 @@ internal sealed class TransactionalClient(KafkaClient client, string id)
 
     public async Task<ErrorCode> AddAsync(string topic, int partition = 0)
     {
-        var answer = await client.AskAsync<AddPartitionsToTxnResponse>(
+        var response = await client.AskAsync<AddPartitionsToTxnResponse>(
             new AddPartitionsToTxnRequest
             {
                 V3AndBelowTransactionalId = id,
@@ -39,7 +39,7 @@ internal sealed class TransactionalClient(KafkaClient client, string id)
                 V3AndBelowTopics = [new() { Name = topic, Partitions = [partition] }],
             },
             3);
-        return (ErrorCode)answer.ResultsByTopicV3AndBelow[0].ResultsByPartition[0].PartitionErrorCode;
+        return (ErrorCode)response.ResultsByTopicV3AndBelow[0].ResultsByPartition[0].PartitionErrorCode;
     }
 
     /// <param name="version">12: the request adds the partition to the transaction.</param>

@@ -16,31 +16,31 @@ public sealed class TransactionsActorTests : SessionKit
 {
     /// <summary>A node that has just started knows no topics. If the coordinator counted the marker as written, half of a transaction would be committed with the next one.</summary>
     [Fact]
-    public void A_partition_that_is_not_known_here_is_told_later_unless_its_topic_is_gone()
+    public void Marker_for_an_unknown_partition_is_retried_unless_its_topic_is_deleted()
     {
         var transactions = Transactions();
-        var tell = new TellPartitions("id", 7, 1, IsCommitted: false, ControlRecord.EndMarker(ControlType.Abort, 1, 0, 1, 0), [new TopicPartition("t", 0)]);
+        var tell = new WriteMarkers("id", 7, 1, IsCommitted: false, ControlRecord.EndMarker(ControlType.Abort, 1, 0, 1, 0), [new TopicPartition("t", 0)]);
 
         transactions.Tell(tell, Client);
-        var question = Controller.ExpectMsg<ConfigureTopic>();
-        Assert.True(question is { Name: "t", ValidateOnly: true });
-        Controller.Reply(new TopicReady(question.Id, new TopicImage(Guid.NewGuid(), "t", false, [], [])));
+        var request = Controller.ExpectMsg<ConfigureTopic>();
+        Assert.True(request is { Name: "t", ValidateOnly: true });
+        Controller.Reply(new TopicReady(request.Id, new TopicImage(Guid.NewGuid(), "t", false, [], [])));
         ExpectNothing(Client);
 
         transactions.Tell(tell, Client);
-        question = Controller.ExpectMsg<ConfigureTopic>();
-        Controller.Reply(new ControllerRefused(question.Id, ControllerError.NotAvailable, "no majority"));
+        request = Controller.ExpectMsg<ConfigureTopic>();
+        Controller.Reply(new ControllerRefused(request.Id, ControllerError.NotAvailable, "no majority"));
         ExpectNothing(Client);
 
         transactions.Tell(tell, Client);
-        question = Controller.ExpectMsg<ConfigureTopic>();
-        Controller.Reply(new ControllerRefused(question.Id, ControllerError.UnknownTopic, "deleted"));
-        Assert.Equal(tell.Partitions[0], Assert.Single(Client.ExpectMsg<PartitionsTold>().Partitions));
+        request = Controller.ExpectMsg<ConfigureTopic>();
+        Controller.Reply(new ControllerRefused(request.Id, ControllerError.UnknownTopic, "deleted"));
+        Assert.Equal(tell.Partitions[0], Assert.Single(Client.ExpectMsg<MarkersWritten>().Partitions));
     }
 
     /// <summary>Each would assume that it is the only instance, and an older one could replace a newer one.</summary>
     [Fact]
-    public void Who_begins_with_a_new_id_while_another_one_does_so_has_to_come_again()
+    public void Concurrent_initialization_of_a_new_transactional_id_must_retry()
     {
         var log = Topic("__transaction_state");
         var transactions = Transactions();
@@ -55,7 +55,7 @@ public sealed class TransactionsActorTests : SessionKit
 
     /// <summary>A producer writes to several partitions at once, and each of them sends a request. Rejecting one would cost the client a backoff.</summary>
     [Fact]
-    public void Partitions_that_join_while_another_one_does_so_wait_for_it_and_are_stored_together()
+    public void Concurrently_added_partitions_wait_and_are_stored_together()
     {
         var log = Topic("__transaction_state");
         var transactions = Transactions();
@@ -82,7 +82,7 @@ public sealed class TransactionsActorTests : SessionKit
 
     /// <summary>A partition rejects writes during a leadership transfer, and the coordinator must not spin on it.</summary>
     [Fact]
-    public void An_end_that_cannot_be_stored_is_told_again_after_a_pause()
+    public void Failed_marker_write_is_retried_after_a_backoff()
     {
         var (log, partition) = (Topic("__transaction_state"), Topic("t"));
         var transactions = Transactions();
@@ -109,7 +109,7 @@ public sealed class TransactionsActorTests : SessionKit
 
     /// <summary>A producer's whole connection waits for such a request.</summary>
     [Fact]
-    public void Who_coordinates_after_a_dead_node_is_asked_instead_of_it()
+    public void Request_to_a_dead_coordinator_goes_to_its_successor()
     {
         CoordinatedBy(2);
         var transport = CreateTestProbe();
@@ -124,7 +124,7 @@ public sealed class TransactionsActorTests : SessionKit
         Clock.Advance(TimeSpan.FromSeconds(1));
         var again = transport.ExpectMsg<TellNode>();
         Assert.Equal(new NodeId(3), again.Node);
-        transactions.Tell(new TransactionCheckAnswered(Assert.IsType<AskTransactionCheck>(again.Letter).Call, (int)TransactionError.None));
+        transactions.Tell(new TransactionCheckResponded(Assert.IsType<AskTransactionCheck>(again.Letter).Call, (int)TransactionError.None));
 
         Client.ExpectMsg(new TransactionChecked(7, 0, null, check.Epoch));
         ExpectNothing(transport);

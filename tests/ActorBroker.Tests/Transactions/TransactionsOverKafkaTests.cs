@@ -8,7 +8,7 @@ namespace ActorBroker.Tests.Transactions;
 public sealed class TransactionsOverKafkaTests
 {
     [Fact]
-    public async Task Readers_of_what_is_committed_see_nothing_open_and_hear_what_was_aborted()
+    public async Task Read_committed_hides_open_transactions_and_lists_aborted_ones()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -36,7 +36,7 @@ public sealed class TransactionsOverKafkaTests
     [Theory]
     [InlineData(9, ErrorCode.InvalidTxnState)]
     [InlineData(11, ErrorCode.TransactionAbortable)]
-    public async Task A_batch_that_comes_when_its_transaction_is_over_is_refused(short version, ErrorCode error)
+    public async Task Batch_after_the_end_of_its_transaction_is_rejected(short version, ErrorCode error)
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -53,7 +53,7 @@ public sealed class TransactionsOverKafkaTests
     }
 
     [Fact]
-    public async Task In_version_2_partitions_join_by_being_written_to_and_the_epoch_rises()
+    public async Task Version_2_adds_partitions_on_produce_and_bumps_the_epoch()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -77,7 +77,7 @@ public sealed class TransactionsOverKafkaTests
     }
 
     [Fact]
-    public async Task A_transaction_that_takes_too_long_is_aborted_and_its_producer_shut_out()
+    public async Task Timed_out_transaction_is_aborted_and_its_producer_fenced()
     {
         var clock = new FakeTimeProvider(TimeProvider.System.GetUtcNow());
         await using var node = await BrokerNode.StartAsync(new BrokerNodeOptions { Clock = clock });
@@ -97,7 +97,7 @@ public sealed class TransactionsOverKafkaTests
     }
 
     [Fact]
-    public async Task An_open_transaction_outlives_the_node()
+    public async Task Open_transaction_survives_a_restart()
     {
         using var folder = new TemporaryFolder();
         var options = new BrokerNodeOptions { DataFolder = folder.Path };
@@ -149,7 +149,7 @@ public sealed class TransactionsOverKafkaTests
     }
 
     [Fact]
-    public async Task A_groups_positions_count_when_their_transaction_is_committed()
+    public async Task Group_offsets_apply_when_their_transaction_commits()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);
@@ -189,14 +189,14 @@ public sealed class TransactionsOverKafkaTests
 
         async Task<(ErrorCode, long)> PositionAsync(bool isStable)
         {
-            var answer = await client.AskAsync<OffsetFetchResponse>(
+            var response = await client.AskAsync<OffsetFetchResponse>(
                 new OffsetFetchRequest { GroupId = "g", RequireStable = isStable, Topics = [new() { Name = "t", PartitionIndexes = [0] }] }, 7);
-            return ((ErrorCode)answer.Topics[0].Partitions[0].ErrorCode, answer.Topics[0].Partitions[0].CommittedOffset);
+            return ((ErrorCode)response.Topics[0].Partitions[0].ErrorCode, response.Topics[0].Partitions[0].CommittedOffset);
         }
     }
 
     [Fact]
-    public async Task People_see_what_hangs_and_end_it()
+    public async Task Operator_can_find_and_abort_a_hanging_transaction()
     {
         await using var node = await BrokerNode.StartAsync();
         await using var client = await KafkaClient.ConnectAsync(node);

@@ -4,8 +4,8 @@ using ActorBroker.WebConsole.Records;
 
 namespace ActorBroker.WebConsole.Tests.Api;
 
-[Collection(Stage.Name)]
-public sealed class DecodedSearchTests(Stage stage)
+[Collection(ConsoleFixture.Name)]
+public sealed class DecodedSearchTests(ConsoleFixture stage)
 {
     private static readonly byte[] Order = Encoding.UTF8.GetBytes("""
         {"id":9007199254740993,"status":"placed","to":{"city" : "New York"},"lines":[{"price":9.50},{"price":20}],"a.b":true,"note":null}
@@ -47,7 +47,7 @@ public sealed class DecodedSearchTests(Stage stage)
     public async Task Avro_records_are_shown_found_and_produced_with_their_logical_types()
     {
         const string Records = "topics/paid/partitions/3/records";
-        var cluster = await stage.OpenAsync();
+        var cluster = await stage.UnsecuredAsync();
         var (api, schemaId) = (cluster.Api, await Payments.FillAsync(cluster, "paid"));
         var text = $"{(await api.GetAsync($"{Records}/0"))["value"]!["text"]}";
         Assert.StartsWith("""{"method":"CARD","amount":123.45,"at":"1970-01-01T00:00:01""", text, StringComparison.Ordinal);

@@ -4,8 +4,8 @@ using System.Text.Json.Nodes;
 namespace ActorBroker.WebConsole.Tests.Api;
 
 /// <summary>The bytes are written by hand, by the specifications of Avro and Protobuf.</summary>
-[Collection(Stage.Name)]
-public sealed class PayloadTests(Stage stage)
+[Collection(ConsoleFixture.Name)]
+public sealed class PayloadTests(ConsoleFixture stage)
 {
     private const string Order = """
         {"type": "record", "name": "Order", "fields": [
@@ -41,7 +41,7 @@ public sealed class PayloadTests(Stage stage)
     [InlineData("AVRO", Chain, "", "nested more than")]
     [InlineData("PROTOBUF", Visit, "02 08", "message 4 of 2")]
     [InlineData("PROTOBUF", Visit, "00 0affffffff0f", "bytes are declared")]
-    public async Task A_payload_that_lies_is_shown_as_bytes_with_the_reason(string type, string schema, string hex, string problem)
+    public async Task Malformed_payload_is_shown_as_bytes_with_the_reason(string type, string schema, string hex, string problem)
     {
         var value = await ShowAsync(type, schema, hex);
 
@@ -50,7 +50,7 @@ public sealed class PayloadTests(Stage stage)
     }
 
     [Fact]
-    public async Task A_few_bytes_that_stand_for_endless_data_are_cut()
+    public async Task Small_payload_that_decodes_to_unbounded_data_is_truncated()
     {
         var value = await ShowAsync("AVRO", """{"type": "array", "items": "null"}""", "feffffffffffffff7f");
 
@@ -60,7 +60,7 @@ public sealed class PayloadTests(Stage stage)
 
     private async Task<JsonNode> ShowAsync(string schemaType, string schema, string hex)
     {
-        var cluster = await stage.OpenAsync();
+        var cluster = await stage.UnsecuredAsync();
         if (!cluster.Nodes[0].Topics.ContainsKey("typed")) await cluster.CreateAsync("typed");
         using var registered = await cluster.Api.Http.PostAsJsonAsync($"/subjects/typed-{schema.Length}/versions", new { schemaType, schema });
         var id = (int)(await registered.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<JsonNode>())!["id"]!;

@@ -4,13 +4,13 @@ using static ActorBroker.WebConsole.Tests.Support.TestCluster;
 
 namespace ActorBroker.WebConsole.Tests.Api;
 
-[Collection(Stage.Name)]
-public sealed class ReplayTests(Stage stage)
+[Collection(ConsoleFixture.Name)]
+public sealed class ReplayTests(ConsoleFixture stage)
 {
     [Fact]
     public async Task Reasons_that_differ_in_an_ID_are_counted_and_replayed_together()
     {
-        var cluster = await stage.OpenAsync();
+        var cluster = await stage.UnsecuredAsync();
         await cluster.CreateAsync("refunds");
         await cluster.CreateAsync("refunds-dead-letters");
         string[] reasons = ["no order 17", "no order 18", "no order a-9f", "HTTP 404", "HTTP 500"];
@@ -27,9 +27,9 @@ public sealed class ReplayTests(Stage stage)
     }
 
     [Fact]
-    public async Task Just_the_letters_of_a_reason_are_replayed_and_none_twice_unless_that_is_asked_for()
+    public async Task Only_dead_letters_of_the_reason_are_replayed_and_none_twice_unless_requested()
     {
-        var cluster = await stage.OpenAsync();
+        var cluster = await stage.UnsecuredAsync();
         await cluster.CreateAsync("charges");
         await cluster.CreateAsync("charging-dead-letters");
         await cluster.SendAsync(((string[])["timeout", "timeout after charge"]).Select(reason =>

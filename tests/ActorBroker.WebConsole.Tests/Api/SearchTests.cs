@@ -6,8 +6,8 @@ using static ActorBroker.WebConsole.Tests.Support.TestCluster;
 
 namespace ActorBroker.WebConsole.Tests.Api;
 
-[Collection(Stage.Name)]
-public sealed class SearchTests(Stage stage)
+[Collection(ConsoleFixture.Name)]
+public sealed class SearchTests(ConsoleFixture stage)
 {
     private const int Count = 3000;
     private static readonly DateTimeOffset Begin = DateTimeOffset.UtcNow.AddHours(-1);
@@ -17,7 +17,7 @@ public sealed class SearchTests(Stage stage)
     [InlineData(CompressionCodec.Lz4)]
     public async Task Records_are_found_by_key_text_header_time_and_offset_in_the_order_of_their_times(CompressionCodec codec)
     {
-        var (cluster, topic) = (await stage.OpenAsync(), $"found-{codec}");
+        var (cluster, topic) = (await stage.UnsecuredAsync(), $"found-{codec}");
         await FillAsync(cluster, topic, codec);
         var all = Enumerable.Range(0, Count).ToArray();
 
@@ -38,9 +38,9 @@ public sealed class SearchTests(Stage stage)
     [Theory]
     [InlineData("newest")]
     [InlineData("oldest")]
-    public async Task A_search_that_has_had_its_share_of_work_ends_and_the_next_one_misses_nothing(string order)
+    public async Task Search_stops_at_its_work_limit_and_the_continuation_misses_nothing(string order)
     {
-        var (cluster, topic) = (await stage.OpenAsync(), $"limited-{order}");
+        var (cluster, topic) = (await stage.UnsecuredAsync(), $"limited-{order}");
         await FillAsync(cluster, topic, CompressionCodec.None);
         var query = new { key = "k42", order, workBytes = 1 };
 
@@ -56,7 +56,7 @@ public sealed class SearchTests(Stage stage)
     [Fact]
     public async Task Aborted_and_deleted_records_are_not_found()
     {
-        var cluster = await stage.OpenAsync();
+        var cluster = await stage.UnsecuredAsync();
         await cluster.CreateAsync("decided");
         await cluster.SendAsync(Record("decided", null, "deleted"), Record("decided", null, "plain"));
         await cluster.Admin.DeleteRecordsAsync(new TopicPartition("decided", 0), new Offset(1));
@@ -77,7 +77,7 @@ public sealed class SearchTests(Stage stage)
     [Fact]
     public async Task Gigantic_records_are_found_by_their_last_bytes_and_shown_by_their_first()
     {
-        var cluster = await stage.OpenAsync();
+        var cluster = await stage.UnsecuredAsync();
         await cluster.CreateAsync("gigantic");
         var filling = new string('x', 900_000);
         await cluster.SendAsync(Enumerable.Range(0, 45).Select(i => Record("gigantic", $"{i}", $"{filling}needle")));
@@ -118,15 +118,15 @@ public sealed class SearchTests(Stage stage)
     [InlineData("PATCH", "quotas", """{"entity": {"user": "a"}, "limits": {"speed": 1}}""", 400, "speed")]
     [InlineData("PUT", "overview", "{}", 405, "GET")]
     [InlineData("GET", "nothing", null, 404, "openapi.json")]
-    public async Task What_cannot_be_done_is_refused_with_the_reason(string method, string route, string? body, int status, string reason)
+    public async Task Invalid_request_is_refused_with_the_reason(string method, string route, string? body, int status, string reason)
     {
-        var cluster = await stage.OpenAsync();
+        var cluster = await stage.UnsecuredAsync();
         await cluster.Admin.EnsureTopicAsync(new NewTopic("asked"));
 
-        var answer = await cluster.Api.TryAsync(method, route, body);
+        var response = await cluster.Api.TryAsync(method, route, body);
 
-        Assert.Contains(reason, answer.Text, StringComparison.Ordinal);
-        Assert.Equal(status, (int)answer.Status);
+        Assert.Contains(reason, response.Text, StringComparison.Ordinal);
+        Assert.Equal(status, (int)response.Status);
     }
 
     private static string ValueOf(int i) => $"Größe value {i} {new string('.', 100)}";

@@ -5,13 +5,13 @@ using ActorBroker.Messages.Delivery;
 
 namespace ActorBroker.WebConsole.Tests.Api;
 
-[Collection(Stage.Name)]
-public sealed class ShareGroupTests(Stage stage)
+[Collection(ConsoleFixture.Name)]
+public sealed class ShareGroupTests(ConsoleFixture stage)
 {
     [Fact]
     public async Task A_share_group_is_shown_and_reset_and_its_dead_letters_are_replayed()
     {
-        var cluster = await stage.OpenAsync();
+        var cluster = await stage.UnsecuredAsync();
         await cluster.CreateAsync("chores");
         await cluster.SendAsync(TestCluster.Record("chores", null, "a"), TestCluster.Record("chores", null, "b"));
         await cluster.Admin.CreateTopicAsync(new NewTopic("dlq.chores", 1, Configs: Setting(ShareSettingNames.AcceptsDeadLetters, "true")));

@@ -12,8 +12,8 @@ using Microsoft.OpenApi;
 
 namespace ActorBroker.WebConsole.Tests.Api;
 
-[Collection(Stage.Name)]
-public sealed class SiteTests(Stage stage)
+[Collection(ConsoleFixture.Name)]
+public sealed class SiteTests(ConsoleFixture stage)
 {
     [SkippableFact]
     [Trait(Tier.Name, Tier.Integration)]
@@ -38,7 +38,7 @@ public sealed class SiteTests(Stage stage)
     [Trait(Tier.Name, Tier.Integration)]
     [InlineData("/api/v1/topics/orders")]
     [InlineData("/topics/orders")]
-    public async Task Who_hangs_up_in_the_middle_of_a_body_writes_nothing_into_the_log(string path)
+    public async Task Disconnect_in_the_middle_of_a_body_logs_no_error(string path)
     {
         Skip.If(OperatingSystem.IsWindows(), "The node is ended by a signal.");
         using var node = NodeProcess.Start("--data", "{folder}/data", "--kafka-port", "0", "--akka-port", "0", "--http-port", "0");
@@ -50,8 +50,8 @@ public sealed class SiteTests(Stage stage)
             using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { LingerState = new(enable: true, seconds: 0) };
             await socket.ConnectAsync(console.Host, console.Port);
             await socket.SendAsync(head);
-            var answer = new byte[100];
-            Assert.StartsWith("HTTP/1.1 100", Encoding.ASCII.GetString(answer, 0, await socket.ReceiveAsync(answer)), StringComparison.Ordinal);    // it waits for the body
+            var response = new byte[100];
+            Assert.StartsWith("HTTP/1.1 100", Encoding.ASCII.GetString(response, 0, await socket.ReceiveAsync(response)), StringComparison.Ordinal);    // it waits for the body
         }
 
         node.Signal("TERM");
@@ -60,9 +60,9 @@ public sealed class SiteTests(Stage stage)
     }
 
     [Fact]
-    public async Task Another_site_may_link_to_a_page_and_can_ask_for_nothing()
+    public async Task Another_site_may_link_to_a_page_but_not_call_the_API()
     {
-        using var forger = new ConsoleClient((await stage.OpenAsync()).Address);
+        using var forger = new ConsoleClient((await stage.UnsecuredAsync()).Address);
         using var form = new StringContent("{}");
         using var asForm = await forger.Http.PostAsync("topics/forged", form);
         forger.Http.DefaultRequestHeaders.Add("Sec-Fetch-Site", "cross-site");
@@ -74,9 +74,9 @@ public sealed class SiteTests(Stage stage)
     }
 
     [Fact]
-    public async Task An_open_node_shows_nothing_to_another_machine_without_a_login()
+    public async Task Unsecured_node_refuses_unauthenticated_remote_clients()
     {
-        var node = (await stage.OpenAsync()).Nodes[0];
+        var node = (await stage.UnsecuredAsync()).Nodes[0];
         var request = new DefaultHttpContext { Connection = { RemoteIpAddress = IPAddress.Parse("10.0.0.7") } };
 
         var refusal = Assert.Throws<HttpRefusal>(() => HttpAuthentication.Authenticate(node, ConsoleRoutes.Api, request));
@@ -93,7 +93,7 @@ public sealed class SiteTests(Stage stage)
     [InlineData("/nowhere")]
     public async Task Cross_site_requests_are_refused_on_every_route_but_pages(string path)
     {
-        using var client = new ConsoleClient((await stage.OpenAsync()).Address);
+        using var client = new ConsoleClient((await stage.UnsecuredAsync()).Address);
         client.Http.DefaultRequestHeaders.Add("Sec-Fetch-Site", "cross-site");
 
         Assert.Equal(HttpStatusCode.Forbidden, (await client.TryAsync("GET", path)).Status);
@@ -102,7 +102,7 @@ public sealed class SiteTests(Stage stage)
     [Fact]
     public async Task The_description_is_valid_OpenAPI_and_has_every_route()
     {
-        var text = (await (await stage.OpenAsync()).Api.GetAsync("openapi.json")).ToJsonString();
+        var text = (await (await stage.UnsecuredAsync()).Api.GetAsync("openapi.json")).ToJsonString();
 
         var (document, diagnostic) = OpenApiDocument.Parse(text, "json");
 
@@ -112,9 +112,9 @@ public sealed class SiteTests(Stage stage)
     }
 
     [Fact]
-    public void One_user_gets_a_share_of_the_turns_and_all_together_no_more_than_there_are()
+    public void Concurrency_is_limited_per_user_and_in_total()
     {
-        var turns = new Turns("searches", max: 2, userMax: 1);
+        var turns = new ConcurrencyLimiter("searches", max: 2, userMax: 1);
 
         var first = turns.Take("ada");
         Assert.Throws<HttpRefusal>(() => turns.Take("ada"));

@@ -5,14 +5,14 @@ using static ActorBroker.WebConsole.Tests.Support.TestCluster;
 
 namespace ActorBroker.WebConsole.Tests.Browser;
 
-[Collection(Stage.Name)]
+[Collection(ConsoleFixture.Name)]
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class AdminPagesTests(Stage stage)
+public sealed class AdminPagesTests(ConsoleFixture stage)
 {
     [SkippableFact]
     public async Task A_user_gets_a_password_an_ACL_and_a_quota_and_loses_them()
     {
-        var (browser, cluster) = (await stage.BrowserAsync(), await stage.ClosedAsync());
+        var (browser, cluster) = (await stage.BrowserAsync(), await stage.SecuredAsync());
         await using var tab = await browser.OpenAsync(cluster, "security");
         await SubmitAsync("Log in", ("User", Administrator), ("Password", Password));
         await tab.PressAsync("Create user");
@@ -57,7 +57,7 @@ public sealed class AdminPagesTests(Stage stage)
     [SkippableFact]
     public async Task A_link_shows_its_progress_and_a_stale_lag_once_it_is_paused()
     {
-        var (browser, source) = (await stage.BrowserAsync(), await stage.OpenAsync());
+        var (browser, source) = (await stage.BrowserAsync(), await stage.UnsecuredAsync());
         await source.CreateAsync("ledger");
         await source.SendAsync(Record("ledger", null, "a"));
         await using var target = await StartAsync();

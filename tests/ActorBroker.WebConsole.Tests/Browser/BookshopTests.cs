@@ -6,9 +6,9 @@ using Bookshop = ActorBroker.Samples.Bookshop.Shop;
 namespace ActorBroker.WebConsole.Tests.Browser;
 
 /// <summary>The product from end to end, as its sample runs it: a database, three node processes, connectors, streams, retries, and a browser.</summary>
-[Collection(Stage.Name)]
+[Collection(ConsoleFixture.Name)]
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class BookshopTests(Stage stage)
+public sealed class BookshopTests(ConsoleFixture stage)
 {
     private static readonly ClientProgram Postgres = new("PostgreSQL", "apt-get install -y postgresql", () => Task.FromResult(Bookshop.HasDatabaseServer));
 
@@ -17,12 +17,12 @@ public sealed class BookshopTests(Stage stage)
     {
         await Postgres.RequireAsync();
         var browser = await stage.BrowserAsync();
-        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(8));
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(8));
         using var output = new StringWriter();
-        await using var shop = await Bookshop.OpenAsync([.. Enumerable.Range(0, Bookshop.PortCount).Select(_ => FreePorts.Take())], output, patience.Token);
+        await using var shop = await Bookshop.OpenAsync([.. Enumerable.Range(0, Bookshop.PortCount).Select(_ => FreePorts.Take())], output, timeout.Token);
 
-        await shop.SellAsync(orders: 120, pause: TimeSpan.FromMilliseconds(50), patience.Token);
-        await shop.AuditAsync(patience.Token);
+        await shop.SellAsync(orders: 120, pause: TimeSpan.FromMilliseconds(50), timeout.Token);
+        await shop.AuditAsync(timeout.Token);
 
         Assert.All(
             ["120 orders for 3058.80", "120 orders in the log", " 3 fraud alarms", "118 parcels", " 2 dead letters", "120 rows of the search table", "48 of them", "120 orders in Parquet", "120 metrics"],

@@ -6,13 +6,13 @@ using static Microsoft.Playwright.Assertions;
 
 namespace ActorBroker.WebConsole.Tests.Browser;
 
-[Collection(Stage.Name)]
+[Collection(ConsoleFixture.Name)]
 [Trait(Tier.Name, Tier.Integration)]
-public sealed partial class ClusterPagesTests(Stage stage)
+public sealed partial class ClusterPagesTests(ConsoleFixture stage)
 {
     /// <summary>One scenario, because starting the cluster takes most of the time, and it has lost a node at the end.</summary>
     [SkippableFact]
-    public async Task A_cluster_at_work_is_watched_steered_and_loses_a_node()
+    public async Task Busy_cluster_is_monitored_and_managed_and_loses_a_node()
     {
         var browser = await stage.BrowserAsync();
         await using var shop = new Shop(await StartAsync(nodes: 3));
@@ -20,17 +20,17 @@ public sealed partial class ClusterPagesTests(Stage stage)
         await using var tab = await browser.OpenAsync(shop.Cluster, "");
 
         await WatchAsync(tab, shop);
-        await LookAtGroupsAsync(tab, shop.Cluster);
-        await SteerConnectorsAsync(tab, shop.Cluster);
+        await InspectGroupsAsync(tab, shop.Cluster);
+        await ControlConnectorsAsync(tab, shop.Cluster);
         await shop.CloseAsync();
-        await MoveAndDrainAsync(tab, shop.Cluster);
+        await ReassignAndDrainAsync(tab, shop.Cluster);
         await LoseANodeAsync(tab, shop.Cluster);
     }
 
     [SkippableFact]
     public async Task Dead_letters_are_shown_by_reason_and_replayed_edited_or_all_at_once()
     {
-        var (browser, cluster) = (await stage.BrowserAsync(), await stage.OpenAsync());
+        var (browser, cluster) = (await stage.BrowserAsync(), await stage.UnsecuredAsync());
         await cluster.CreateAsync("prices");
         await cluster.CreateAsync("pricing-dead-letters");
         (string Value, string Reason)[] failed = [("""{"price":"1,50"}""", "The price is no number"), ("tea", "The database is away"), ("figs", "The database is away")];
@@ -106,7 +106,7 @@ public sealed partial class ClusterPagesTests(Stage stage)
         await tab.InspectAsync("partitions");
     }
 
-    private static async Task LookAtGroupsAsync(Tab tab, TestCluster cluster)
+    private static async Task InspectGroupsAsync(Tab tab, TestCluster cluster)
     {
         await tab.FollowAsync("Groups");
         await tab.SeeAsync("fraud-check");
@@ -132,7 +132,7 @@ public sealed partial class ClusterPagesTests(Stage stage)
         Assert.All((await cluster.Admin.GroupOffsetsAsync("billing")).Values, each => Assert.Equal(5, each.Offset.Value));
     }
 
-    private static async Task SteerConnectorsAsync(Tab tab, TestCluster cluster)
+    private static async Task ControlConnectorsAsync(Tab tab, TestCluster cluster)
     {
         await tab.FollowAsync("Connectors");
         var (good, bad) = (tab.Page.Locator(".node").First, tab.Page.Locator(".node").Last);
@@ -157,7 +157,7 @@ public sealed partial class ClusterPagesTests(Stage stage)
         async Task<string> RevisionAsync() => $"{(await cluster.Api.GetAsync("connectors"))[0]!["status"]?["revision"]}";
     }
 
-    private static async Task MoveAndDrainAsync(Tab tab, TestCluster cluster)
+    private static async Task ReassignAndDrainAsync(Tab tab, TestCluster cluster)
     {
         await cluster.CreateAsync("alone", replicas: 1);
         await cluster.Admin.MovePartitionsAsync([new TopicPartition("alone", 0)], [new NodeId(2)]);

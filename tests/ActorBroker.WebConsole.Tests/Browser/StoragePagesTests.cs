@@ -6,9 +6,9 @@ using static Microsoft.Playwright.Assertions;
 
 namespace ActorBroker.WebConsole.Tests.Browser;
 
-[Collection(Stage.Name)]
+[Collection(ConsoleFixture.Name)]
 [Trait(Tier.Name, Tier.Integration)]
-public sealed partial class StoragePagesTests(Stage stage)
+public sealed partial class StoragePagesTests(ConsoleFixture stage)
 {
     [SkippableFact]
     public async Task A_topic_shows_its_table_its_uploads_and_their_lag_when_the_object_store_fails()

@@ -7,14 +7,14 @@ using static Microsoft.Playwright.Assertions;
 
 namespace ActorBroker.WebConsole.Tests.Browser;
 
-[Collection(Stage.Name)]
+[Collection(ConsoleFixture.Name)]
 [Trait(Tier.Name, Tier.Integration)]
-public sealed class TopicPagesTests(Stage stage)
+public sealed class TopicPagesTests(ConsoleFixture stage)
 {
     [SkippableFact]
     public async Task A_topic_is_created_written_searched_copied_changed_and_deleted()
     {
-        var (browser, cluster) = (await stage.BrowserAsync(), await stage.OpenAsync());
+        var (browser, cluster) = (await stage.BrowserAsync(), await stage.UnsecuredAsync());
         await cluster.CreateAsync("archive");
         await using var tab = await browser.OpenAsync(cluster, "topics");
         await tab.PressAsync("Create topic");
@@ -59,7 +59,7 @@ public sealed class TopicPagesTests(Stage stage)
     {
         const string Markup = "<img src=x onerror=alert(1)><script>alert(2)</script>";
         const string Group = $"../{Markup}\0\u202e?#";
-        var (browser, cluster) = (await stage.BrowserAsync(), await stage.OpenAsync());
+        var (browser, cluster) = (await stage.BrowserAsync(), await stage.UnsecuredAsync());
         await cluster.CreateAsync("hostile");
         await cluster.SendAsync(
             Record("hostile", new string('k', 100_000), new string('[', 400_000)),
@@ -81,12 +81,12 @@ public sealed class TopicPagesTests(Stage stage)
     }
 
     [SkippableFact]
-    public async Task In_a_closed_cluster_one_logs_in_by_keyboard_and_is_offered_what_one_may_do()
+    public async Task Secured_cluster_allows_keyboard_sign_in_and_offers_only_permitted_actions()
     {
-        var (browser, cluster) = (await stage.BrowserAsync(), await stage.ClosedAsync());
+        var (browser, cluster) = (await stage.BrowserAsync(), await stage.SecuredAsync());
         await cluster.CreateAsync("invoices");
         await cluster.CreateAsync("invoices-of-others");
-        (await RightsTests.UserAsync(cluster, "ada", "Read Topic invoices")).Dispose();
+        (await PermissionsTests.UserAsync(cluster, "ada", "Read Topic invoices")).Dispose();
         await using var tab = await browser.OpenAsync(cluster, "topics");
         var keyboard = tab.Page.Keyboard;
         await Expect(tab.Field("User")).ToBeFocusedAsync();

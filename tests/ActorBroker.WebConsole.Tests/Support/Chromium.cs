@@ -7,13 +7,13 @@ namespace ActorBroker.WebConsole.Tests.Support;
 /// <summary>The Chromium that is on the path, driven by Playwright.</summary>
 internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyncDisposable
 {
-    private const int PatienceMs = 60_000;
+    private const int TimeoutMs = 60_000;
 
     public static async Task<Chromium> StartAsync()
     {
         var program = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator).Select(folder => Path.Combine(folder, "chromium")).First(File.Exists);
         var playwright = await Playwright.CreateAsync();
-        Assertions.SetDefaultExpectTimeout(PatienceMs);
+        Assertions.SetDefaultExpectTimeout(TimeoutMs);
         return new Chromium(playwright, await playwright.Chromium.LaunchAsync(new()
         {
             ExecutablePath = program,
@@ -27,7 +27,7 @@ internal sealed class Chromium(IPlaywright playwright, IBrowser browser) : IAsyn
     public async Task<Tab> OpenAsync(Uri console, string page)
     {
         var context = await browser.NewContextAsync(new() { BaseURL = console.ToString(), ViewportSize = Tab.Desktop, ReducedMotion = ReducedMotion.Reduce });
-        context.SetDefaultTimeout(PatienceMs);
+        context.SetDefaultTimeout(TimeoutMs);
         var tab = new Tab(await context.NewPageAsync());
         await tab.Page.GotoAsync(page);
         return tab;
@@ -101,17 +101,17 @@ internal sealed class Tab : IAsyncDisposable
     public async Task InspectAsync(string name)
     {
         if (await Page.EvaluateAsync<bool>("typeof axe === 'undefined'")) await Page.EvaluateAsync(new BundledAxeScriptProvider().GetScript());
-        await LookAsync("light", ColorScheme.Light, Desktop);
-        if (Screenshots is not null) await LookAsync("dark", ColorScheme.Dark, Desktop);
-        await LookAsync("phone", ColorScheme.Dark, Phone);
+        await CheckAsync("light", ColorScheme.Light, Desktop);
+        if (Screenshots is not null) await CheckAsync("dark", ColorScheme.Dark, Desktop);
+        await CheckAsync("phone", ColorScheme.Dark, Phone);
         await ShowAsync(ColorScheme.Light, Desktop);
 
-        async Task LookAsync(string look, ColorScheme scheme, ViewportSize size)
+        async Task CheckAsync(string variant, ColorScheme scheme, ViewportSize size)
         {
             await ShowAsync(scheme, size);
-            if (Screenshots is not null) await Page.ScreenshotAsync(new() { Path = Path.Combine(Screenshots, $"{name}-{look}.png") });
-            foreach (var violation in await Page.EvaluateAsync<string[]>(Violations)) _errors.Enqueue($"{name}, {look}: {violation}");
-            if (await Page.EvaluateAsync<int>("document.documentElement.scrollWidth") > size.Width) _errors.Enqueue($"{name}, {look}: wider than the screen");
+            if (Screenshots is not null) await Page.ScreenshotAsync(new() { Path = Path.Combine(Screenshots, $"{name}-{variant}.png") });
+            foreach (var violation in await Page.EvaluateAsync<string[]>(Violations)) _errors.Enqueue($"{name}, {variant}: {violation}");
+            if (await Page.EvaluateAsync<int>("document.documentElement.scrollWidth") > size.Width) _errors.Enqueue($"{name}, {variant}: wider than the screen");
         }
     }
 

@@ -27,8 +27,8 @@ internal sealed class ConsoleClient : IDisposable
         {
             Content = body is null ? null : body is string json ? new StringContent(json, Encoding.UTF8, "application/json") : JsonContent.Create(body, options: JsonSerializerOptions.Web),
         };
-        using var answer = await Http.SendAsync(request);
-        return (answer.StatusCode, await answer.Content.ReadAsStringAsync());
+        using var response = await Http.SendAsync(request);
+        return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
     /// <summary>Asserts that the request succeeds, and returns the lines of the response.</summary>

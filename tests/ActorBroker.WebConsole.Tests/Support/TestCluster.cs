@@ -13,11 +13,11 @@ internal sealed class TestCluster : IAsyncDisposable
     public const string Administrator = "admin";
     public const string Password = "pencil";
 
-    private const string Login = $$"""actorbroker.client.security { protocol = sasl_plaintext, user = {{Administrator}}, password = {{Password}} }""";
+    private const string Authentication = $$"""actorbroker.client.security { protocol = sasl_plaintext, user = {{Administrator}}, password = {{Password}} }""";
     private readonly TemporaryFolder _files = new();
     private readonly List<BrokerNode> _nodes = [];
     private NodeHttpServer _health = null!;
-    private NodeCompanions _companions = null!;
+    private EmbeddedServices _embeddedServices = null!;
 
     public IReadOnlyList<BrokerNode> Nodes => _nodes;
 
@@ -38,14 +38,14 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>The folder that connectors may access.</summary>
     public string Files => _files.Path;
 
-    /// <param name="isClosed">Enables authentication, authorization and the audit log.</param>
-    public static async Task<TestCluster> StartAsync(int nodes = 1, bool isClosed = false, Objects.IObjectStore? store = null)
+    /// <param name="isSecured">Enables authentication, authorization and the audit log.</param>
+    public static async Task<TestCluster> StartAsync(int nodes = 1, bool isSecured = false, Objects.IObjectStore? store = null)
     {
         var cluster = new TestCluster();
-        var config = "akka.loglevel = ERROR\nbroker { events.enabled = on, topics.auto-create = off }\n" + (!isClosed ? "" : $$"""
+        var config = "akka.loglevel = ERROR\nbroker { events.enabled = on, topics.auto-create = off }\n" + (!isSecured ? "" : $$"""
             broker.kafka.protocol = sasl_plaintext
             broker.security { authorization = on, audit = on, administrators.{{Administrator}} = "{{Scram.Keep(ScramMechanism.Sha256, Password, [1, 2, 3, 4])}}" }
-            {{Login}}
+            {{Authentication}}
             """);
         var first = await BrokerNode.StartAsync(new()
         {
@@ -55,13 +55,13 @@ internal sealed class TestCluster : IAsyncDisposable
             Prepare = async settings => cluster._health = (await NodeHttpServer.StartAsync(settings))!,
         });
         cluster._nodes.Add(first);
-        cluster._companions = new NodeCompanions(first, cluster._health, new ConnectSettings(Folders: [cluster.Files]));
+        cluster._embeddedServices = new EmbeddedServices(first, cluster._health, new ConnectSettings(Folders: [cluster.Files]));
         for (var id = 2; id <= nodes; id++)
         {
             cluster._nodes.Add(await BrokerNode.StartAsync(new() { Config = config, NodeId = id, Seeds = [first.AkkaAddress] }));
         }
 
-        cluster.System = ActorSystem.Create("application", $"akka.loglevel = ERROR\n{OwnClient.ContactPoints(first.Bootstrap)}\n{(isClosed ? Login : "")}");
+        cluster.System = ActorSystem.Create("application", $"akka.loglevel = ERROR\n{InternalClient.ContactPoints(first.Bootstrap)}\n{(isSecured ? Authentication : "")}");
         cluster.Producer = cluster.Client.CreateProducer<byte[], byte[]>();
         cluster.Api = new ConsoleClient(cluster.Address);
         return cluster;
@@ -88,7 +88,7 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         Api.Dispose();
         await System.Terminate();
-        await _companions.DisposeAsync();
+        await _embeddedServices.DisposeAsync();
         await Task.WhenAll(_nodes.Select(node => node.StopAsync()));
         await _health.DisposeAsync();
         _files.Dispose();

@@ -9,7 +9,7 @@ namespace ActorBroker.Cli.Commands.Backups;
 /// <summary><c>backup FOLDER</c></summary>
 internal sealed class BackupCommand
 {
-    private const string GoesOn = "the same command resumes from there";
+    private const string ResumeAdvice = "the same command resumes from there";
     private readonly Argument<string> _folder = new("FOLDER")
     {
         Description = "Directory, s3://BUCKET/PREFIX or az://CONTAINER/PREFIX. An existing backup is updated incrementally.",
@@ -38,10 +38,10 @@ internal sealed class BackupCommand
         var (damage, read) = await FolderCheck.RunAsync(folder, context.Io.ForBackup(), context.Cancellation);
         foreach (var each in damage) await context.Io.Error.WriteLineAsync(each);
         if (damage.Count > 0) throw new CliException($"the backup in '{folder.Path}' is damaged in {Words.Count(damage.Count, "partition")}, named above");
-        var there = $"{Words.Count(folder.Catalog!.Topics.Count, "topic")}, {read.Summary}";
-        if (folder.Catalog.Ended is null) throw new CliException($"the backup in '{folder.Path}' is not finished: a run {folder.Catalog.WhyUnfinished()}, and the next one of these topics completes it. What is there is undamaged: {there}");
+        var contents = $"{Words.Count(folder.Catalog!.Topics.Count, "topic")}, {read.Summary}";
+        if (folder.Catalog.Ended is null) throw new CliException($"the backup in '{folder.Path}' is not finished: a run {folder.Catalog.WhyUnfinished()}, and the next one of these topics completes it. What is there is undamaged: {contents}");
         context.Report(
-            $"the backup in '{folder.Path}' is whole: {there}; its last run began {folder.Catalog.Begun:yyyy-MM-dd HH:mm} UTC",
+            $"the backup in '{folder.Path}' is whole: {contents}; its last run began {folder.Catalog.Begun:yyyy-MM-dd HH:mm} UTC",
             new()
             {
                 ["folder"] = folder.Path,
@@ -58,11 +58,11 @@ internal sealed class BackupCommand
         await context.Admin.DescribeClusterAsync(ct: context.Cancellation);    // fails before creating the folder if the cluster is unreachable
         using var store = StoreUrl.OpenIfUrl(context.Get(_folder), context.Io);
         using var folder = BackupFolder.Claim(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock), mayBeNew: true);
-        var waiting = await WaitingRecords.CountAsync(context.Admin, context.Cancellation);
-        using var admin = context.PatientAdmin();
+        var waiting = await PendingDelayedRecords.CountAsync(context.Admin, context.Cancellation);
+        using var admin = context.RetryingAdmin();
         var run = new BackupRun(admin, folder, context.Io.ForBackup(), admin.Options.RequestTimeout);
         var topics = await run.RunAsync(new NameFilter("--topics", context.Get(_topics)), new NameFilter("--groups", context.Get(_groups)), context.Get(_prune), context.Cancellation)
-            .OrSay($"what was copied is in '{folder.Path}', and {GoesOn}");
+            .WithAdvice($"what was copied is in '{folder.Path}', and {ResumeAdvice}");
         if (context.Get(_topics) is null && !context.Get(_noSecurity))
         {
             await SecurityBackup.TakeAsync(admin, folder, context.Io.Error.WriteLine, context.Cancellation);
@@ -71,7 +71,7 @@ internal sealed class BackupCommand
         var kept = $"The folder keeps what it had of these, and has {Words.Count(topics.Count, "other topic")}: {run.Progress.Summary} new";
         if (run.Offline.Count > 0)
         {
-            throw new CliException($"NOT backed up, as partitions have no leader: {string.Join(", ", run.Offline)}. `actorbroker doctor` says why; then {GoesOn}. {kept}");
+            throw new CliException($"NOT backed up, as partitions have no leader: {string.Join(", ", run.Offline)}. `actorbroker doctor` says why; then {ResumeAdvice}. {kept}");
         }
 
         if (run.Hidden.Count > 0)
@@ -98,7 +98,7 @@ internal sealed class BackupCommand
             await context.Io.WarnAsync(Nothing);
         }
 
-        var missing = run.HasDelayed ? 0 : await WarnOfWaitingAsync(context, topics, waiting);
+        var missing = run.HasDelayed ? 0 : await WarnOfDelayedAsync(context, topics, waiting);
         context.Report(
             $"backed up {Words.Count(topics.Count, "topic")}: {run.Progress.Summary} new{(missing > 0 ? $"; without {Words.Count(missing.Value, "waiting record")}" : "")}",
             new()
@@ -115,7 +115,7 @@ internal sealed class BackupCommand
     }
 
     /// <returns>The number of pending delayed records in these topics, or null if it is unknown.</returns>
-    private static async Task<long?> WarnOfWaitingAsync(CommandContext context, IReadOnlyList<BackedUpTopic> topics, WaitingRecords counted)
+    private static async Task<long?> WarnOfDelayedAsync(CommandContext context, IReadOnlyList<BackedUpTopic> topics, PendingDelayedRecords counted)
     {
         var waiting = counted.ByTopic;
         foreach (var topic in topics)

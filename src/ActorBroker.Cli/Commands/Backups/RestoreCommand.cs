@@ -27,7 +27,7 @@ internal sealed class RestoreCommand
 
     private async Task RunAsync(CommandContext context)
     {
-        var choice = new RestoreChoice(
+        var choice = new RestoreOptions(
             new NameFilter("--topics", context.Get(_topics)),
             new NameFilter("--groups", context.Get(_groups)),
             context.Get(_prefix) ?? "",
@@ -39,9 +39,9 @@ internal sealed class RestoreCommand
         await context.Admin.DescribeClusterAsync(ct: context.Cancellation);    // fails at once if the cluster is unreachable
         using var store = StoreUrl.OpenIfUrl(context.Get(_folder), context.Io);
         using var folder = BackupFolder.Claim(BackupFolder.RootOf(context.Get(_folder), store, context.Io.Clock), mayBeNew: false);
-        using var admin = context.PatientAdmin();
+        using var admin = context.RetryingAdmin();
         var run = new RestoreRun(admin, folder, context.Io.ForBackup(), choice);
-        var (topics, groups) = await run.RunAsync(context.Cancellation).OrSay("the same command resumes the restore");
+        var (topics, groups) = await run.RunAsync(context.Cancellation).WithAdvice("the same command resumes the restore");
         context.Report(
             topics == 0 ? "nothing is left to restore" : $"restored {Words.Count(topics, "topic")}{(groups == 0 ? "" : $" and the committed offsets of {Words.Count(groups, "group")}")}: {run.Progress.Summary}",
             new()

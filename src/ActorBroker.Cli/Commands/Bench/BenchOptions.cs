@@ -64,7 +64,7 @@ internal sealed class BenchOptions
             {
                 using var meter = new BrokerMeter(processes, context.Io.Clock);
                 var (topic, result) = await run(meter);
-                runs.Add(new BenchReport.Row(topic, result.Figures));
+                runs.Add(new BenchReport.Row(topic, result.Measurements));
             }
         }
         finally

@@ -91,7 +91,7 @@ internal sealed class BenchSuiteCommand
     private async Task<RunResult?> MeasureAsync(CommandContext context, SuiteLoad load, SuitePeer peer)
     {
         using var meter = new BrokerMeter(peer.Processes, context.Io.Clock);
-        var stage = new SuiteStage(peer.Admin, meter, context.Get(_scale), TimeSpan.FromSeconds(context.Get(_duration)), context.Io.Error, context.Cancellation);
+        var stage = new SuiteRunner(peer.Admin, meter, context.Get(_scale), TimeSpan.FromSeconds(context.Get(_duration)), context.Io.Error, context.Cancellation);
         try
         {
             return await load.RunAsync(stage);

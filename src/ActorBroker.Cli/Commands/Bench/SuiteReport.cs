@@ -7,10 +7,10 @@ namespace ActorBroker.Cli.Commands.Bench;
 /// <summary>Prints the suite's results: a column of medians for each broker. JSON has a line for each run, and one with the medians for each load and broker.</summary>
 internal sealed class SuiteReport(IReadOnlyList<SuiteLoad> loads, IReadOnlyList<SuitePeer> peers)
 {
-    private readonly List<(SuiteLoad Load, SuitePeer Peer, SuitePeer? Before, IReadOnlyList<Figure> Figures)> _runs = [];
+    private readonly List<(SuiteLoad Load, SuitePeer Peer, SuitePeer? Before, IReadOnlyList<Measurement> Figures)> _runs = [];
 
     /// <param name="before">The broker of the preceding run, or null.</param>
-    public void Add(SuiteLoad load, SuitePeer peer, SuitePeer? before, RunResult result) => _runs.Add((load, peer, before, result.Figures));
+    public void Add(SuiteLoad load, SuitePeer peer, SuitePeer? before, RunResult result) => _runs.Add((load, peer, before, result.Measurements));
 
     public void Write(CommandContext context)
     {
@@ -26,7 +26,7 @@ internal sealed class SuiteReport(IReadOnlyList<SuiteLoad> loads, IReadOnlyList<
             var title = load.Title;
             foreach (var (name, head) in load.Shown)
             {
-                Figure?[] cells = [.. peers.Select(peer => Medians(load, peer).Where(figure => figure.Name == name).Select(figure => (Figure?)figure).FirstOrDefault())];
+                Measurement?[] cells = [.. peers.Select(peer => Medians(load, peer).Where(metric => metric.Name == name).Select(metric => (Measurement?)metric).FirstOrDefault())];
                 if (cells.All(cell => cell is null)) continue;
                 table.Add([title, head, .. cells]);
                 title = "";
@@ -51,10 +51,10 @@ internal sealed class SuiteReport(IReadOnlyList<SuiteLoad> loads, IReadOnlyList<
         }
     }
 
-    private IEnumerable<Figure> Medians(SuiteLoad load, SuitePeer peer) =>
+    private IEnumerable<Measurement> Medians(SuiteLoad load, SuitePeer peer) =>
         from run in _runs
         where run.Load == load && run.Peer == peer
-        from figure in run.Figures
-        group figure by figure.Name into same
-        select same.First() with { Value = Figure.Median(same.Select(figure => figure.Value)) };
+        from metric in run.Figures
+        group metric by metric.Name into same
+        select same.First() with { Value = Measurement.Median(same.Select(metric => metric.Value)) };
 }

@@ -16,7 +16,7 @@ internal static class ClusterDescribeCommand
     public static Command Create(CliIo io) => new Command("describe", "Show the metadata quorum, unhealthy partitions and reassignments.").Does(io, async context =>
     {
         var (state, quorum) = await ReadAsync(context.Admin, context.Cancellation);
-        await state.WarnIfPastAsync(context.Io);
+        await state.WarnIfStaleAsync(context.Io);
         if (context.IsJson) context.Json.Write(ToJson(state, quorum));
         else WriteText(context.Output, state, quorum);
     });
@@ -28,7 +28,7 @@ internal static class ClusterDescribeCommand
         if (state.Cluster.Controller == NodeId.None) return (state, null);
         try
         {
-            var quorum = await admin.DescribeQuorumAsync(ct: ct).IfServedAsync();
+            var quorum = await admin.DescribeQuorumAsync(ct: ct).IfSupportedAsync();
             return (quorum is null || quorum.Leader == state.Cluster.Controller ? state : await ClusterState.ReadAsync(admin, ct), quorum);
         }
         catch (BrokerTimeoutException)
@@ -42,7 +42,7 @@ internal static class ClusterDescribeCommand
     private static void WriteText(ByteOutput output, ClusterState state, MetadataQuorum? quorum)
     {
         var lacking = state.LackingNodes.ToArray();
-        var moving = Moving(state, lacking);
+        var moving = ActiveReassignments(state, lacking);
         var leader = state.Cluster.Controller == NodeId.None ? "no metadata leader" : $"metadata leader {state.Cluster.Controller}";
         output.WriteLine($"cluster {state.Id ?? "without an id"}: {Words.Count(state.Cluster.Nodes.Length, "node")}, {leader}");
         output.WriteLine($"{Words.Count(state.Topics.Count, "topic")}, {Words.Count(state.PartitionCount, "partition")}: {state.Offline.Count()} offline, {state.UnderReplicated.Count()} under-replicated, {moving.Length} moving");
@@ -63,21 +63,21 @@ internal static class ClusterDescribeCommand
 
         var offline = new TextTable("OFFLINE PARTITION", "REPLICAS");
         foreach (var (topic, partition) in state.Offline.Take(RowsMax)) offline.Add(new Toned($"{topic.Name}-{partition.Number}", Tone.Bad), partition.Replicas);
-        WriteSome(output, offline, state.Offline.Count());
-        if (WhatToDo(state) is { } advice) output.WriteLine(advice);
+        WriteLimited(output, offline, state.Offline.Count());
+        if (AdviceFor(state) is { } advice) output.WriteLine(advice);
         var lagging = new TextTable("UNDER-REPLICATED PARTITION", "LEADER", "REPLICAS", "IN SYNC");
         foreach (var (topic, partition) in state.UnderReplicated.Take(RowsMax)) lagging.Add(new Toned($"{topic.Name}-{partition.Number}", Tone.Warning), partition.Leader, partition.Replicas, partition.InSync);
-        WriteSome(output, lagging, state.UnderReplicated.Count());
+        WriteLimited(output, lagging, state.UnderReplicated.Count());
         var moves = new TextTable("MOVING PARTITION", "FROM", "TO");
         foreach (var move in moving.Take(RowsMax)) moves.Add(move.Partition, move.From, move.To);
-        WriteSome(output, moves, moving.Length);
+        WriteLimited(output, moves, moving.Length);
     }
 
     /// <summary>The reassignments that are running or queued, without those that wait for another node.</summary>
-    private static PartitionMove[] Moving(ClusterState state, (TopicDescription Topic, PartitionDescription Partition)[] lacking)
+    private static PartitionMove[] ActiveReassignments(ClusterState state, (TopicDescription Topic, PartitionDescription Partition)[] lacking)
     {
         var waiting = lacking.Select(each => new TopicPartition(each.Topic.Name, each.Partition.Number)).ToHashSet();
-        return [.. state.Moves.Where(move => !waiting.Contains(move.Partition))];
+        return [.. state.Reassignments.Where(move => !waiting.Contains(move.Partition))];
     }
 
     private static string SingleReplicas(ClusterState state, int count) =>
@@ -85,7 +85,7 @@ internal static class ClusterDescribeCommand
         + (state.UsableNodes.Count() < 3 ? "" : "; `actorbroker topics alter TOPIC --replication-factor 3` gives a topic more");
 
     /// <summary>Advice for a lost quorum or offline partitions, or null if no action is needed.</summary>
-    private static string? WhatToDo(ClusterState state)
+    private static string? AdviceFor(ClusterState state)
     {
         if (state.Cluster.Controller == NodeId.None)
         {
@@ -112,7 +112,7 @@ internal static class ClusterDescribeCommand
             : null;
     }
 
-    private static void WriteSome(ByteOutput output, TextTable table, int rows)
+    private static void WriteLimited(ByteOutput output, TextTable table, int rows)
     {
         if (rows == 0) return;
         output.WriteLine();
@@ -140,7 +140,7 @@ internal static class ClusterDescribeCommand
             }),
             ["lackingNodes"] = lacking.ToJson(each => new JsonObject { ["topic"] = each.Topic.Name, ["partition"] = each.Partition.Number, ["replicas"] = each.Partition.Replicas.ToJson() }),
             ["singleReplicas"] = state.SingleReplicas.Count(),
-            ["moves"] = Moving(state, lacking).ToJson(move => new JsonObject { ["topic"] = move.Partition.Topic, ["partition"] = move.Partition.Partition, ["from"] = move.From.ToJson(), ["to"] = move.To.ToJson() }),
+            ["moves"] = ActiveReassignments(state, lacking).ToJson(move => new JsonObject { ["topic"] = move.Partition.Topic, ["partition"] = move.Partition.Partition, ["from"] = move.From.ToJson(), ["to"] = move.To.ToJson() }),
         };
         if (quorum is null) return json;
         json["epoch"] = quorum.Epoch.Value;

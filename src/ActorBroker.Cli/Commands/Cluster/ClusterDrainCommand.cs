@@ -18,7 +18,7 @@ internal static class ClusterDrainCommand
             var number = context.Get(node);
             if (context.Get(undo) && context.Get(wait)) throw new UsageException("there is nothing to wait for: give --undo or --wait");
             await context.Admin.DrainNodeAsync(new NodeId(number), !context.Get(undo), ct: context.Cancellation);
-            var kept = context.Get(wait) ? await WaitAsync(context, new NodeId(number)).OrSay($"node {number} is still draining: see `actorbroker cluster describe`, or cancel with --undo") : 0;
+            var kept = context.Get(wait) ? await WaitAsync(context, new NodeId(number)).WithAdvice($"node {number} is still draining: see `actorbroker cluster describe`, or cancel with --undo") : 0;
             var done = context.Get(undo) ? $"node {number} is back in service"
                 : !context.Get(wait) ? $"draining node {number}"
                 : kept == 0 ? $"drained node {number}: it holds no partition"
@@ -44,7 +44,7 @@ internal static class ClusterDrainCommand
                 return held.Length;
             }
 
-            progress.Tell($"node {node} has {Words.Count(left, "partition")} left, and leads {led}");
+            progress.Report($"node {node} has {Words.Count(left, "partition")} left, and leads {led}");
             await backoff.WaitAsync(context.Cancellation);
         }
     }

@@ -31,12 +31,12 @@ internal static class ClusterImageCommand
         var partitions = new TextTable("PARTITION", "LEADER", "EPOCH", "REPLICAS", "IN SYNC", "MOVES TO");
         foreach (var topic in state.Topics)
         {
-            var own = string.Join(' ', Own(settings, topic).Select(setting => $"{setting.Key}={setting.Value}"));
+            var own = string.Join(' ', Overrides(settings, topic).Select(setting => $"{setting.Key}={setting.Value}"));
             topics.Add(topic.Name, topic.Id, topic.Partitions.Length, own.Length == 0 ? null : own);
             foreach (var partition in topic.Partitions)
             {
                 partitions.Add(
-                    $"{topic.Name}-{partition.Number}", partition.Leader, partition.Epoch, partition.Replicas, partition.InSync, state.MoveOf(topic.Name, partition.Number)?.To);
+                    $"{topic.Name}-{partition.Number}", partition.Leader, partition.Epoch, partition.Replicas, partition.InSync, state.ReassignmentOf(topic.Name, partition.Number)?.To);
             }
         }
 
@@ -55,17 +55,17 @@ internal static class ClusterImageCommand
             ["topic"] = topic.Name,
             ["id"] = topic.Id,
             ["internal"] = topic.IsInternal,
-            ["configs"] = Own(settings, topic).ToJson(),
+            ["configs"] = Overrides(settings, topic).ToJson(),
             ["partitions"] = topic.Partitions.ToJson(partition =>
             {
                 var json = partition.ToJson();
-                if (state.MoveOf(topic.Name, partition.Number) is { } move) json["movesTo"] = move.To.ToJson();
+                if (state.ReassignmentOf(topic.Name, partition.Number) is { } move) json["movesTo"] = move.To.ToJson();
                 return json;
             }),
         }),
     };
 
     /// <summary>The topic's overrides.</summary>
-    private static IEnumerable<KeyValuePair<string, string?>> Own(Settings settings, TopicDescription topic) =>
+    private static IEnumerable<KeyValuePair<string, string?>> Overrides(Settings settings, TopicDescription topic) =>
         (settings.GetValueOrDefault(topic.Name) ?? []).Where(setting => !setting.IsDefault).Select(setting => KeyValuePair.Create(setting.Name, setting.Value));
 }

@@ -11,8 +11,8 @@ internal static class ClusterNodesCommand
 {
     public static Command Create(CliIo io) => new Command("nodes", "List the nodes. LEADS counts the partitions of topics that you may describe.").Does(io, async context =>
     {
-        var state = await ClusterState.ReadAsync(context.Admin, isPartEnough: true, context.Cancellation);
-        await state.WarnIfPastAsync(context.Io);
+        var state = await ClusterState.ReadAsync(context.Admin, allowPartial: true, context.Cancellation);
+        await state.WarnIfStaleAsync(context.Io);
         context.List(Table(state), state.Cluster.Nodes, node => ToJson(state, node));
     });
 

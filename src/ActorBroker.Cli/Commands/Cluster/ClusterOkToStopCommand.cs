@@ -48,7 +48,7 @@ internal static class ClusterOkToStopCommand
                 return obstacles;
             }
 
-            progress.Tell(obstacles is [var first, ..]
+            progress.Report(obstacles is [var first, ..]
                 ? $"waiting for {first.Subject}{(obstacles.Length > 1 ? $" and {obstacles.Length - 1} more" : "")}: {first.Reason}"
                 : $"a node is older than 1.2.0: checking that the ISRs hold for {OlderIsrDelay.TotalSeconds} s");
             await backoff.WaitAsync(context.Cancellation);

@@ -22,7 +22,7 @@ internal static class ClusterScaleDownCommand
                 await context.Admin.DrainNodeAsync(node, ct: context.Cancellation);
             }
 
-            await WaitAsync(context, leaving).OrSay("the nodes are still draining: see `actorbroker cluster describe`");
+            await WaitAsync(context, leaving).WithAdvice("the nodes are still draining: see `actorbroker cluster describe`");
             context.Report(
                 leaving.Length == 0 ? $"no node has an ID of {context.Get(first)} or above"
                     : $"drained {Words.Count(leaving.Length, "node")}, now safe to stop: {string.Join(", ", leaving)}",
@@ -42,7 +42,7 @@ internal static class ClusterScaleDownCommand
         foreach (var (topic, partition) in state.Partitions.Where(each => each.Partition.Replicas.Any(leaving.Contains)))
         {
             // During a reassignment, the replicas that are being removed are listed too.
-            var replicas = partition.Replicas.Except(state.MoveOf(topic.Name, partition.Number)?.From ?? []).Count();
+            var replicas = partition.Replicas.Except(state.ReassignmentOf(topic.Name, partition.Number)?.From ?? []).Count();
             if (replicas > staying)
             {
                 throw new CliException($"topic '{topic.Name}' has {replicas} replicas, but only {Words.Count(staying, "node")} in service "
@@ -64,7 +64,7 @@ internal static class ClusterScaleDownCommand
                 return true;
             }
 
-            progress.Tell($"{Words.Count(left, "partition")} left to move");
+            progress.Report($"{Words.Count(left, "partition")} left to move");
             await backoff.WaitAsync(context.Cancellation);
         }
     }

@@ -49,8 +49,8 @@ internal static class GroupsDescribeCommand
             IReadOnlyDictionary<int, long> ends = new Dictionary<int, long>();
             try
             {
-                var led = (await context.Admin.DescribeTopicsAsync([topic.Key], ct: context.Cancellation))[0].Led();
-                ends = await context.Admin.AnsweredOffsetsAsync(topic.Key, [.. partitions.Intersect(led)], OffsetSpec.Latest, context.Cancellation);
+                var led = (await context.Admin.DescribeTopicsAsync([topic.Key], ct: context.Cancellation))[0].PartitionsWithLeader();
+                ends = await context.Admin.AvailableOffsetsAsync(topic.Key, [.. partitions.Intersect(led)], OffsetSpec.Latest, context.Cancellation);
             }
             catch (UnknownTopicOrPartitionException failure)
             {

@@ -46,7 +46,7 @@ internal static class GroupsResetCommand
             GroupMember[] members = [.. described?.Members ?? []];
             if (context.Get(execute) && steps.Count > 0)
             {
-                if (members.Length > 0) throw new CliException($"group '{group}' has {Words.Count(members.Length, "member")}: stop {(members.Length == 1 ? "it" : "them")} first{Lasting(members)}");
+                if (members.Length > 0) throw new CliException($"group '{group}' has {Words.Count(members.Length, "member")}: stop {(members.Length == 1 ? "it" : "them")} first{StaticMembersHint(members)}");
                 var offsets = steps.ToDictionary(step => step.Partition, step => new Offset(step.To));
                 await (isShare
                     ? context.Admin.AlterShareGroupOffsetsAsync(group, offsets, ct: context.Cancellation)
@@ -81,7 +81,7 @@ internal static class GroupsResetCommand
     }
 
     /// <summary>Explains that static members block the reset even after they have stopped.</summary>
-    private static string Lasting(GroupMember[] members)
+    private static string StaticMembersHint(GroupMember[] members)
     {
         var names = members.Where(member => member.InstanceId.Length > 0).Select(member => member.InstanceId).Order(StringComparer.Ordinal).ToArray();
         return names.Length == 0 ? "" : $". Static members count until their session times out, also when they are stopped: {string.Join(", ", names)}";
@@ -92,11 +92,11 @@ internal static class GroupsResetCommand
         CommandContext context, string topic, ConsumeStart start, long? shift, IReadOnlyDictionary<TopicPartition, CommittedOffset> committed)
     {
         var info = await context.Admin.TopicAsync(topic, context.Cancellation);
-        var ends = await context.Admin.AnsweredOffsetsAsync(topic, [.. info.Led()], OffsetSpec.Latest, context.Cancellation);
+        var ends = await context.Admin.AvailableOffsetsAsync(topic, [.. info.PartitionsWithLeader()], OffsetSpec.Latest, context.Cancellation);
         int[] partitions = [.. ends.Keys.Order()];
-        foreach (var silent in info.Numbers().Except(partitions))
+        foreach (var unresponsive in info.Numbers().Except(partitions))
         {
-            await context.Io.WarnAsync($"{topic}/{silent} does not respond: its offset is unchanged");
+            await context.Io.WarnAsync($"{topic}/{unresponsive} does not respond: its offset is unchanged");
         }
 
         if (shift is not { } by)

@@ -36,15 +36,15 @@ internal static class GroupsRetryCommand
 
     private static void Report(CommandContext context, string group, RetrySettings settings)
     {
-        var (retries, letters) = (RetryTopics.RetryOf(group), RetryTopics.DeadLettersOf(group));
-        context.Report($"group {group}: retries after {settings}; retry topic {retries}, dead-letter topic {letters}", new()
+        var (retries, deadLetters) = (RetryTopics.RetryOf(group), RetryTopics.DeadLettersOf(group));
+        context.Report($"group {group}: retries after {settings}; retry topic {retries}, dead-letter topic {deadLetters}", new()
         {
             ["group"] = group,
             ["delaysMs"] = settings.Delays.ToJson(delay => (long)delay.TotalMilliseconds),
             ["attempts"] = settings.Attempts,
             ["backoff"] = settings.Backoff,
             ["retryTopic"] = retries,
-            ["deadLetterTopic"] = letters,
+            ["deadLetterTopic"] = deadLetters,
         });
     }
 

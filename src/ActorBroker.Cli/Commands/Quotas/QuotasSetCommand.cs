@@ -9,7 +9,7 @@ internal static class QuotasSetCommand
 {
     public static Command Create(CliIo io)
     {
-        var client = QuotaClient.Argument();
+        var client = QuotaEntities.Argument();
         var limits = new Argument<string[]>("LIMIT=VALUE")
         {
             Description = "producer_byte_rate, consumer_byte_rate (bytes a second), request_percentage (of a core), "
@@ -18,7 +18,7 @@ internal static class QuotasSetCommand
         };
         return new Command("set", "Set quotas, leaving the others unchanged.") { client, limits }.Does(io, async context =>
         {
-            var entity = QuotaClient.Parse(context.Get(client));
+            var entity = QuotaEntities.Parse(context.Get(client));
             var set = Opt.Settings("limit", context.Get(limits)).ToDictionary(pair => pair.Key, pair =>
                 double.TryParse(pair.Value, NumberStyles.Float, CultureInfo.InvariantCulture, out var value) ? value : throw new UsageException($"{pair.Key}: '{pair.Value}' is not a number"));
             await context.Admin.AlterQuotaAsync(entity, set, ct: context.Cancellation);

@@ -72,7 +72,7 @@ internal sealed class InputEncoder(string part, RecordEncoder encoder, DataType 
             }
             catch (FormatException cause)
             {
-                throw Misfit.InField(name, cause);
+                throw TypeMismatch.InField(name, cause);
             }
         }
 

@@ -72,7 +72,7 @@ internal sealed class ProduceCommand
                 if (values is not null && value is not null) value = values.Encode(value.Value.Span, lines.Number, isCsv);
                 await sender.SendAsync(key, value, context.Cancellation);
                 if ((lines.Number & 0xfff) == 0) progress?.Show(lines.BytesRead);
-                if (context.IsJson) await TellAsync(context, topic, outcomes);
+                if (context.IsJson) await PrintAcknowledgedAsync(context, topic, outcomes);
             }
 
             await sender.FlushAsync(context.Cancellation);
@@ -93,7 +93,7 @@ internal sealed class ProduceCommand
         var took = context.Io.Clock.GetElapsedTime(started).TotalSeconds;
         if (context.IsJson)
         {
-            await TellAsync(context, topic, outcomes);
+            await PrintAcknowledgedAsync(context, topic, outcomes);
             context.Json.Write(new() { ["topic"] = topic, ["records"] = outcomes.Acknowledged, ["bytes"] = lines.BytesRead, ["seconds"] = Math.Round(took, 3) });
             return;
         }
@@ -122,7 +122,7 @@ internal sealed class ProduceCommand
             : null;
 
     /// <summary>Prints a JSON line for each run of records acknowledged since the last call.</summary>
-    private static async ValueTask TellAsync(CommandContext context, string topic, ProduceOutcomes outcomes)
+    private static async ValueTask PrintAcknowledgedAsync(CommandContext context, string topic, ProduceOutcomes outcomes)
     {
         if (outcomes.Take() is not [_, ..] runs) return;
         foreach (var run in runs)

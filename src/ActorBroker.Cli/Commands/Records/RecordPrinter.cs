@@ -13,7 +13,7 @@ namespace ActorBroker.Cli.Commands.Records;
 /// <param name="group">Null to commit nothing.</param>
 internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ignore?> consumer, string topic, IRecordWriter writer, long? countMax, string? group)
 {
-    private static readonly TimeSpan CommitPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CommitInterval = TimeSpan.FromSeconds(1);
     private readonly ChunkSource _chunks = consumer.Chunks(context.Cancellation);
     private long _count;
     private long _committed = context.Io.Clock.GetTimestamp();
@@ -28,14 +28,14 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
         try
         {
             var next = _chunks.TakeAsync(null);
-            while (!IsEnough && !consumer.Board.IsAtEnd && await WaitAsync(next) is { } chunk)
+            while (!IsEnough && !consumer.Shared.IsAtEnd && await WaitAsync(next) is { } chunk)
             {
                 next = _chunks.TakeAsync(new ReturnedChunk(chunk, ChunkState.Consumed));    // prefetches while this chunk is printed
                 if (Decoder is not null) await Decoder.PrepareAsync(chunk);
                 Print(chunk);
                 if (Decoder is not null) await Decoder.ReportAsync();
                 await context.Output.FlushAsync(context.Cancellation);
-                if (group is not null && context.Io.Clock.GetElapsedTime(_committed) >= CommitPause) await CommitAsync();
+                if (group is not null && context.Io.Clock.GetElapsedTime(_committed) >= CommitInterval) await CommitAsync();
             }
         }
         catch (OperationCanceledException) when (context.Cancellation.IsCancellationRequested)
@@ -61,7 +61,7 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
             }
             catch (OffsetOutOfRangeException gone) when (gone is { Partition: not null, Offset: not null })
             {
-                await MoveInsideAsync(gone.Partition.Value, gone.Offset.Value);
+                await SeekToLogStartAsync(gone.Partition.Value, gone.Offset.Value);
                 next = _chunks.TakeAsync(null);
             }
         }
@@ -73,7 +73,7 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
         var batches = new BatchSequence(chunk.Batches.Span, int.MaxValue);
         while (!IsEnough && batches.MoveNext())
         {
-            if (!aborted.Have(batches.Current) && !batches.Current.IsControl) Print(chunk.Of, batches.Current);
+            if (!aborted.IsAborted(batches.Current) && !batches.Current.IsControl) Print(chunk.Of, batches.Current);
         }
 
         if (batches.Error != BatchError.None) throw Damaged(chunk.Of, batches.Error);
@@ -114,7 +114,7 @@ internal sealed class RecordPrinter(CommandContext context, Consumer<Ignore?, Ig
         }
     }
 
-    private async Task MoveInsideAsync(TopicPartition partition, Offset gone)
+    private async Task SeekToLogStartAsync(TopicPartition partition, Offset gone)
     {
         var start = (await context.Admin.OffsetsAsync(topic, [partition.Partition], OffsetSpec.Earliest, context.Cancellation))[partition.Partition];
         if (gone.Value >= start) throw new CliException($"topic '{topic}' partition {partition.Partition}: offset {gone} is beyond its end: give another --from");

@@ -15,7 +15,7 @@ internal static class AclWarnings
     /// <param name="areNew">Also look for mistyped user names. A listing does not, since mTLS and OAuth users are never stored.</param>
     public static async Task WriteAsync(CommandContext context, IReadOnlyList<AccessRule> acls, bool areNew)
     {
-        var settings = await BrokerSettingsAsync(context).OrNothingAsync() ?? [];
+        var settings = await BrokerSettingsAsync(context).OrNullAsync() ?? [];
         if (settings.Any(setting => setting is { Name: "authorizer.class.name", Value: "" }))
         {
             await context.Io.WarnAsync("authorization is off, so ACLs are stored but not enforced: set broker.security.authorization = on");
@@ -34,7 +34,7 @@ internal static class AclWarnings
             }
         }
 
-        if (areNew && await context.Admin.ListUsersAsync(ct: context.Cancellation).OrNothingAsync() is { } users)
+        if (areNew && await context.Admin.ListUsersAsync(ct: context.Cancellation).OrNullAsync() is { } users)
         {
             var named = acls.Select(acl => acl.Principal).Except(superUsers).Select(Principals.UserOf);
             foreach (var user in named.Except([.. users.Keys, AccessRule.Everything, "ANONYMOUS"]))

@@ -26,7 +26,7 @@ internal static class SecurityInitCommand
             }
 
             var user = context.Get(administrator) ?? "admin";
-            var cluster = new ClosedCluster(Path.GetFullPath(context.Get(folder)), hosts, user, io.Clock.GetUtcNow());
+            var cluster = new SecureClusterFiles(Path.GetFullPath(context.Get(folder)), hosts, user, io.Clock.GetUtcNow());
             cluster.Write();
             if (context.IsJson)
             {

@@ -11,7 +11,7 @@ internal static class UsersHashCommand
     public static Command Create(CliIo io) => new Command("hash", "Hash a password for broker.security.administrators.").Does(io, async context =>
     {
         var password = await PasswordInput.ReadAsync(io, "the administrator", context.Cancellation);
-        var kept = Scram.Keep(ScramMechanism.Sha256, password, RandomNumberGenerator.GetBytes(Scram.SaltBytes));
-        context.Report(kept, new() { ["hash"] = kept });
+        var hash = Scram.Keep(ScramMechanism.Sha256, password, RandomNumberGenerator.GetBytes(Scram.SaltBytes));
+        context.Report(hash, new() { ["hash"] = hash });
     });
 }

@@ -45,10 +45,10 @@ internal static class TopicsAlterCommand
         var partitions = description.Numbers().ToArray();
         await ReassignAsync(context.Admin, description, factor, context.Cancellation);
         if (!mustWait) return;
-        var others = await context.UntilMovedAsync(topic, partitions, partition => partition.Replicas.Length == factor);
+        var others = await context.UntilReassignedAsync(topic, partitions, partition => partition.Replicas.Length == factor);
         if (others.Length > 0)
         {
-            throw new CliException($"without {Words.Count(factor, "replica")}: {MoveWaiting.Names(topic, others.Select(partition => partition.Number))}; another reassignment replaced this one");
+            throw new CliException($"without {Words.Count(factor, "replica")}: {ReassignmentWait.Names(topic, others.Select(partition => partition.Number))}; another reassignment replaced this one");
         }
     }
 

@@ -17,10 +17,10 @@ internal static class TopicsDescribeCommand
         return new Command("describe", "Show a topic: partitions, leaders, epochs, offsets, settings.") { name }.Does(io, async context =>
         {
             var topic = await context.Admin.TopicAsync(context.Get(name), context.Cancellation);
-            var starts = await context.Admin.AnsweredOffsetsAsync(topic.Name, [.. topic.Led()], OffsetSpec.Earliest, context.Cancellation);
-            var ends = await context.Admin.AnsweredOffsetsAsync(topic.Name, [.. starts.Keys], OffsetSpec.Latest, context.Cancellation);
-            var configs = await context.Admin.DescribeConfigsAsync(topic.Name, ct: context.Cancellation).IfServedAsync() ?? [];
-            if (ends.Count < topic.Led().Count())
+            var starts = await context.Admin.AvailableOffsetsAsync(topic.Name, [.. topic.PartitionsWithLeader()], OffsetSpec.Earliest, context.Cancellation);
+            var ends = await context.Admin.AvailableOffsetsAsync(topic.Name, [.. starts.Keys], OffsetSpec.Latest, context.Cancellation);
+            var configs = await context.Admin.DescribeConfigsAsync(topic.Name, ct: context.Cancellation).IfSupportedAsync() ?? [];
+            if (ends.Count < topic.PartitionsWithLeader().Count())
             {
                 await context.Io.WarnAsync("some leaders do not respond: this is the last known state, and they may be down. `actorbroker doctor` says more");
             }

@@ -12,7 +12,7 @@ namespace ActorBroker.Client.Consuming;
 /// <summary>Implements <see cref="ConsumerActor"/>. It pulls one record at a time while the target has capacity.</summary>
 internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, IDisposable
 {
-    private static readonly TimeSpan LookAgainAfter = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan RetryBackoff = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Delays a fatal failure, because supervisors restart at once and the failure would repeat in a tight loop. The target may still acknowledge meanwhile.</summary>
     private static readonly TimeSpan FailAfter = TimeSpan.FromSeconds(1);
@@ -21,15 +21,15 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     private readonly Consumer<TKey, TValue> _consumer;
     private readonly ConsumerEnumerator<TKey, TValue> _records;
     private readonly UnackedRecords<TKey, TValue> _unacked;
-    private readonly HashSet<long> _handingBack = [];
+    private readonly HashSet<long> _forwarding = [];
     private readonly ILoggingAdapter _logging = Context.GetLogger();
-    private readonly TimeSpan _revokePatience;
+    private readonly TimeSpan _revokeTimeout;
     private readonly bool _hasGroup;
     private readonly TaskCompletionSource _over = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IActorRef? _target;
     private IActorRef? _revoker;
     private ImmutableArray<TopicPartition> _revoked = [];
-    private bool _isAsking;
+    private bool _isPulling;
     private bool _isFailing;
     private Dictionary<TopicPartition, Offset>? _committing;
     private long _commits;
@@ -47,7 +47,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
             OnRevoked = revoked => Task.WhenAny(self.Ask<Done>(new Revoke(me, revoked), Timeout.InfiniteTimeSpan), me._over.Task),
         };
         var settings = ConsumerSettings.Read(client.System.Settings.Config, client.Settings.ClientId, consumer) with { WaitsForApplication = false };
-        _revokePatience = settings.RebalanceTimeout / 2;
+        _revokeTimeout = settings.RebalanceTimeout / 2;
         _consumer = new Consumer<TKey, TValue>(client, settings, consumer);
         if (options.Topics.IsEmpty)
         {
@@ -61,7 +61,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         _records = _consumer.Enumerate(default);
         Receive<Ack>(OnAck);
         Receive<Nack>(OnNack);
-        Receive<HandedBack>(OnHandedBack);
+        Receive<Forwarded>(OnForwarded);
         Receive<Pulled>(OnPulled);
         Receive<PullFailed>(OnPullFailed);
         Receive<Ready>(_ => OnReady());
@@ -70,7 +70,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         Receive<Revoke>(OnRevoke);
         Receive<RevokeTick>(_ => EndRevoke());
         Receive<Committed>(OnCommitted);
-        Receive<LookTick>(_ => LookForTarget());
+        Receive<ResolveTargetTick>(_ => ResolveTarget());
         Receive<PullTick>(_ => Pull());
         Receive<RedeliverTick>(_ => OnRedeliverTick());
         Receive<CommitTick>(_ => Commit());
@@ -85,7 +85,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     {
         Timers.StartPeriodicTimer(new CommitTick(), new CommitTick(), _options.CommitInterval);
         Timers.StartPeriodicTimer(new RedeliverTick(), new RedeliverTick(), _options.RedeliverAfter / 4);
-        LookForTarget();
+        ResolveTarget();
     }
 
     /// <summary>The consumer handles its commands in order, so it commits before it closes.</summary>
@@ -115,12 +115,12 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
     private void Pull()
     {
-        if (_isAsking || _isFailing || _target is null || _unacked.Count >= _options.MaxUnacked)
+        if (_isPulling || _isFailing || _target is null || _unacked.Count >= _options.MaxUnacked)
         {
             return;
         }
 
-        _isAsking = true;
+        _isPulling = true;
         var next = _records.MoveNextAsync();
         if (next.IsCompletedSuccessfully)
         {
@@ -132,7 +132,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         }
     }
 
-    private Pulled Outcome(bool isThere) => isThere ? new Pulled(this, _records.Current, _records.CurrentOf) : new Pulled(this, null, null);
+    private Pulled Outcome(bool hasRecord) => hasRecord ? new Pulled(this, _records.Current, _records.CurrentOf) : new Pulled(this, null, null);
 
     private void OnPulled(Pulled pulled)
     {
@@ -141,7 +141,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
             return;
         }
 
-        _isAsking = false;
+        _isPulling = false;
         if (pulled.Record is null)
         {
             Context.Stop(Self);    // the consumer has ended with the client
@@ -164,7 +164,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
             return;
         }
 
-        _isAsking = false;
+        _isPulling = false;
         if (failed.Error is not BrokerException { IsRetriable: true })
         {
             FailSoon("Reading failed", failed.Error);
@@ -176,7 +176,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
             _logging.Warning("Reading is interrupted: {0}", failed.Error.Message);
         }
 
-        Timers.StartSingleTimer(new PullTick(), new PullTick(), LookAgainAfter);
+        Timers.StartSingleTimer(new PullTick(), new PullTick(), RetryBackoff);
     }
 
     private void OnAck(Ack ack)
@@ -193,33 +193,33 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
     /// <summary>The record stays unacknowledged until the broker has stored its retry.</summary>
     private void OnNack(Nack nack)
     {
-        if (_consumer.HandBack is not { } handBack)
+        if (_consumer.Forwarder is not { } forwarder)
         {
             _logging.Warning("{0} sent Nack, and the consumer has no Retry: the record is redelivered after {1}", _options.Target, _options.RedeliverAfter);
         }
-        else if (_unacked.Find(nack.DeliveryId)?.Receipt is { } receipt && _handingBack.Add(nack.DeliveryId))
+        else if (_unacked.Find(nack.DeliveryId)?.Receipt is { } receipt && _forwarding.Add(nack.DeliveryId))
         {
             var failure = nack.Exception is null ? new RecordFailure("") : RecordFailure.Of(nack.Exception);
-            handBack.StoreAsync(receipt, string.IsNullOrEmpty(nack.Reason) ? failure : failure with { Reason = nack.Reason }, CancellationToken.None)
-                .PipeTo(Self, Self, () => new HandedBack(this, nack.DeliveryId, null), error => new HandedBack(this, nack.DeliveryId, error));
+            forwarder.StoreAsync(receipt, string.IsNullOrEmpty(nack.Reason) ? failure : failure with { Reason = nack.Reason }, CancellationToken.None)
+                .PipeTo(Self, Self, () => new Forwarded(this, nack.DeliveryId, null), error => new Forwarded(this, nack.DeliveryId, error));
         }
     }
 
-    private void OnHandedBack(HandedBack handed)
+    private void OnForwarded(Forwarded forwarded)
     {
-        if (handed.By != this)
+        if (forwarded.By != this)
         {
             return;
         }
 
-        if (handed.Error is { } error)
+        if (forwarded.Error is { } error)
         {
             FailSoon("Could not schedule a record for retry", error);
             return;
         }
 
-        _handingBack.Remove(handed.DeliveryId);
-        OnAck(new Ack(handed.DeliveryId));
+        _forwarding.Remove(forwarded.DeliveryId);
+        OnAck(new Ack(forwarded.DeliveryId));
     }
 
     private void FailSoon(string what, Exception cause)
@@ -234,7 +234,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
     // ---- the target
 
-    private void LookForTarget() => Context.ActorSelection(_options.Target).Tell(new Identify("target"), Self);
+    private void ResolveTarget() => Context.ActorSelection(_options.Target).Tell(new Identify("target"), Self);
 
     private void OnIdentity(ActorIdentity identity)
     {
@@ -245,12 +245,12 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
         if (identity.Subject is not { } found)
         {
-            Timers.StartSingleTimer(new LookTick(), new LookTick(), LookAgainAfter);
+            Timers.StartSingleTimer(new ResolveTargetTick(), new ResolveTargetTick(), RetryBackoff);
             return;
         }
 
         _target = Context.Watch(found);
-        DeliverAgain();
+        Redeliver();
         Pull();
     }
 
@@ -259,13 +259,13 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         if (terminated.ActorRef.Equals(_target))
         {
             _target = null;
-            LookForTarget();
+            ResolveTarget();
         }
     }
 
     private void OnReady()
     {
-        DeliverAgain();
+        Redeliver();
         Pull();
     }
 
@@ -274,19 +274,19 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         if (_target is not null && _unacked.OldestAt is { } oldest && Now - oldest >= _options.RedeliverAfter)
         {
             _logging.Warning("{0} has not acknowledged a record for {1}: {2} are delivered again", _options.Target, _options.RedeliverAfter, _unacked.Count);
-            DeliverAgain();
+            Redeliver();
         }
 
         // Resolve the target again, because an Identify can be lost.
         if (_target is null)
         {
-            LookForTarget();
+            ResolveTarget();
         }
     }
 
-    private void DeliverAgain()
+    private void Redeliver()
     {
-        foreach (var delivery in _unacked.Again(Now))
+        foreach (var delivery in _unacked.Redeliver(Now))
         {
             _target?.Tell(delivery);
         }
@@ -337,7 +337,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
         }
         else
         {
-            Timers.StartSingleTimer(new RevokeTick(), new RevokeTick(), _revokePatience);
+            Timers.StartSingleTimer(new RevokeTick(), new RevokeTick(), _revokeTimeout);
         }
     }
 
@@ -364,7 +364,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
     private sealed record PullFailed(object By, Exception Error);
 
-    private sealed record HandedBack(object By, long DeliveryId, Exception? Error);
+    private sealed record Forwarded(object By, long DeliveryId, Exception? Error);
 
     private sealed record Revoke(object By, PartitionsRevoked Revoked);
 
@@ -372,7 +372,7 @@ internal sealed class DeliveryActor<TKey, TValue> : ReceiveActor, IWithTimers, I
 
     private sealed record FailTick(BrokerException Error);
 
-    private sealed record LookTick;
+    private sealed record ResolveTargetTick;
 
     private sealed record PullTick;
 

@@ -30,7 +30,7 @@ internal sealed class UnackedRecords<TKey, TValue>(DeliveryIds ids)
     }
 
     /// <summary>Returns all unacknowledged deliveries, oldest first, and restarts their timeouts.</summary>
-    public IReadOnlyList<Delivered<TKey, TValue>> Again(TimeSpan now)
+    public IReadOnlyList<Delivered<TKey, TValue>> Redeliver(TimeSpan now)
     {
         Delivered<TKey, TValue>[] all = [.. _open.Values.Select(delivery => delivery.Of)];
         foreach (var delivery in all)

@@ -43,7 +43,7 @@ internal static class Assignors
 
     private static Dictionary<string, List<TopicPartition>> Range(AssignorMember[] members, IReadOnlyDictionary<string, int> partitionCounts)
     {
-        var result = Nothing(members);
+        var result = EmptyAssignment(members);
         foreach (var (topic, count) in InOrder(partitionCounts))
         {
             var readers = members.Where(member => member.Topics.Contains(topic)).ToArray();
@@ -60,7 +60,7 @@ internal static class Assignors
 
     private static Dictionary<string, List<TopicPartition>> RoundRobin(AssignorMember[] members, IReadOnlyDictionary<string, int> partitionCounts)
     {
-        var result = Nothing(members);
+        var result = EmptyAssignment(members);
         var next = 0;
         foreach (var (topic, count) in InOrder(partitionCounts))
         {
@@ -84,7 +84,7 @@ internal static class Assignors
         return result;
     }
 
-    private static Dictionary<string, List<TopicPartition>> Nothing(AssignorMember[] members) =>
+    private static Dictionary<string, List<TopicPartition>> EmptyAssignment(AssignorMember[] members) =>
         members.ToDictionary(member => member.MemberId, _ => new List<TopicPartition>(), StringComparer.Ordinal);
 
     private static IEnumerable<KeyValuePair<string, int>> InOrder(IReadOnlyDictionary<string, int> partitionCounts) =>

@@ -22,12 +22,12 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
     private readonly ConsumerMembership _membership;
     private readonly ILoggingAdapter _logging = Context.GetLogger();
     private readonly CancellationTokenSource _ended = new();
-    private TimeSpan _heardAt;
+    private TimeSpan _lastResponseAt;
     private TimeSpan _pause;
     private TimeSpan _topicsPause;
     private Task? _connection;
-    private bool _isAsking;
-    private bool _mustAskAgain;
+    private bool _isHeartbeatInFlight;
+    private bool _isHeartbeatQueued;
     private bool _isLeaving;
     private bool _hasWarned;
 
@@ -35,15 +35,15 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
     {
         (_cluster, _settings, _topics) = (cluster, settings, topics);
         _membership = new ConsumerMembership(settings, topics, ClientSetup.Of(Context.System).NewId().ToString());
-        Receive<ConsumerHeartbeatAnswered>(OnAnswered);
+        Receive<ConsumerHeartbeatReply>(OnResponse);
         Receive<HeartbeatFailed>(OnFailed);
-        Receive<HeartbeatTick>(_ => Say());
-        Receive<TopicsRenewed>(OnTopicsRenewed);
-        Receive<CommitRefused>(_ => Say());
+        Receive<HeartbeatTick>(_ => SendHeartbeat());
+        Receive<TopicsRefreshed>(OnTopicsRefreshed);
+        Receive<CommitRejected>(_ => SendHeartbeat());
         Receive<ConnectionLost>(OnConnectionLost);
-        Receive<PartitionsGivenUp>(_ => OnGivenUp());
+        Receive<RevocationCompleted>(_ => OnRevoked());
         Receive<LeaveCommand>(_ => OnLeave());
-        Receive<GoodbyeTick>(_ => SayGoodbye());
+        Receive<LeaveTick>(_ => SendLeave());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -54,54 +54,54 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
 
     protected override void PreStart()
     {
-        _heardAt = Now;
-        Say();
+        _lastResponseAt = Now;
+        SendHeartbeat();
     }
 
     protected override void PostStop() => _ended.Cancel();
 
     /// <summary>Sends a heartbeat. If one is in flight, the next follows its response and carries any changes.</summary>
-    private void Say()
+    private void SendHeartbeat()
     {
         if (_membership.State == ConsumerMemberState.Out)
         {
             return;
         }
 
-        _mustAskAgain = _isAsking;
-        if (!_isAsking)
+        _isHeartbeatQueued = _isHeartbeatInFlight;
+        if (!_isHeartbeatInFlight)
         {
-            _isAsking = true;
-            var left = _heardAt + _settings.SessionTimeout - Now;
-            _cluster.AskAnyAsync<ConsumerHeartbeatAnswered>(_membership.Heartbeat(), left > ShortestWait ? left : ShortestWait, _ended.Token)
-                .PipeTo(Self, Self, answer => answer, error => new HeartbeatFailed(error));
+            _isHeartbeatInFlight = true;
+            var left = _lastResponseAt + _settings.SessionTimeout - Now;
+            _cluster.AskAnyAsync<ConsumerHeartbeatReply>(_membership.Heartbeat(), left > ShortestWait ? left : ShortestWait, _ended.Token)
+                .PipeTo(Self, Self, response => response, error => new HeartbeatFailed(error));
         }
     }
 
-    private void OnAnswered(ConsumerHeartbeatAnswered answer)
+    private void OnResponse(ConsumerHeartbeatReply response)
     {
-        _isAsking = false;
+        _isHeartbeatInFlight = false;
         if (_isLeaving)
         {
-            SayGoodbye();
+            SendLeave();
             return;
         }
 
-        if (answer.Error == SessionError.UnreleasedInstance && Now - _heardAt < _settings.SessionTimeout)
+        if (response.Error == SessionError.UnreleasedInstance && Now - _lastResponseAt < _settings.SessionTimeout)
         {
-            if (!_hasWarned && Now - _heardAt > WarnAfter)
+            if (!_hasWarned && Now - _lastResponseAt > WarnAfter)
             {
                 _hasWarned = true;
                 _logging.Warning(
                     "Group {0}: instance id '{1}' is in use by another member. This one waits until that member leaves or its session times out", _settings.GroupId, _settings.InstanceId);
             }
 
-            SayLater(Pause());    // the previous instance may have been killed, and is removed within a session timeout
+            ScheduleHeartbeat(Pause());    // the previous instance may have been killed, and is removed within a session timeout
             return;
         }
 
-        var assigned = answer.Assigned is { } partitions ? Named(partitions) : null;
-        if (assigned?.Count < answer.Assigned?.Length)
+        var assigned = response.Assigned is { } partitions ? Named(partitions) : null;
+        if (assigned?.Count < response.Assigned?.Length)
         {
             FindTopics();
         }
@@ -110,21 +110,21 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
             _topicsPause = TimeSpan.Zero;
         }
 
-        (_heardAt, _pause, _hasWarned) = (Now, TimeSpan.Zero, false);
-        if (answer.ConnectionEnded is { } connection && connection != _connection)
+        (_lastResponseAt, _pause, _hasWarned) = (Now, TimeSpan.Zero, false);
+        if (response.ConnectionEnded is { } connection && connection != _connection)
         {
             _connection = connection;
             _ = WatchAsync(connection, Self, _ended.Token);
         }
 
-        Carry(_membership.OnAnswered(answer, assigned));
-        if (_mustAskAgain)
+        Execute(_membership.OnResponse(response, assigned));
+        if (_isHeartbeatQueued)
         {
-            Say();
+            SendHeartbeat();
         }
         else
         {
-            SayLater(answer.Error == SessionError.None ? answer.Interval : Pause());
+            ScheduleHeartbeat(response.Error == SessionError.None ? response.Interval : Pause());
         }
     }
 
@@ -133,36 +133,36 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
     {
         var pause = _topicsPause;
         var longer = _topicsPause = _cluster.Settings.MetadataBackoff.After(pause);
-        _cluster.RefreshAsync(_topics, createMissing: false, _cluster.View.Number, _ended.Token).PipeTo(Self, Self, _ => new TopicsRenewed(pause), _ => new TopicsRenewed(longer));
+        _cluster.RefreshAsync(_topics, createMissing: false, _cluster.View.Number, _ended.Token).PipeTo(Self, Self, _ => new TopicsRefreshed(pause), _ => new TopicsRefreshed(longer));
     }
 
     /// <summary>Sends another heartbeat, whose response repeats the assignment.</summary>
-    private void OnTopicsRenewed(TopicsRenewed renewed)
+    private void OnTopicsRefreshed(TopicsRefreshed refreshed)
     {
-        if (renewed.Pause == TimeSpan.Zero)
+        if (refreshed.Pause == TimeSpan.Zero)
         {
-            Say();
+            SendHeartbeat();
         }
         else
         {
-            SayLater(renewed.Pause);
+            ScheduleHeartbeat(refreshed.Pause);
         }
     }
 
     /// <summary>Resolves the assignment's topic IDs to names, omitting unknown ones.</summary>
-    private ImmutableHashSet<GivenPartition> Named(ImmutableArray<(Guid TopicId, int Partition)> partitions)
+    private ImmutableHashSet<TopicIdPartition> Named(ImmutableArray<(Guid TopicId, int Partition)> partitions)
     {
         var view = _cluster.View.Topics;
         var names = _topics.Where(view.ContainsKey).DistinctBy(name => view[name].Id).ToDictionary(name => view[name].Id);
-        return [.. partitions.Where(each => names.ContainsKey(each.TopicId)).Select(each => new GivenPartition(each.TopicId, new TopicPartition(names[each.TopicId], each.Partition)))];
+        return [.. partitions.Where(each => names.ContainsKey(each.TopicId)).Select(each => new TopicIdPartition(each.TopicId, new TopicPartition(names[each.TopicId], each.Partition)))];
     }
 
     private void OnFailed(HeartbeatFailed failed)
     {
-        _isAsking = false;
+        _isHeartbeatInFlight = false;
         if (_isLeaving)
         {
-            SayGoodbye();
+            SendLeave();
             return;
         }
 
@@ -173,25 +173,25 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
                 Context.Parent.Tell(never);
                 break;
             case BrokerException { IsRetriable: false } refused:
-                Carry(_membership.OnAnswered(new ConsumerHeartbeatAnswered(refused.Error, refused.Message, 0, TimeSpan.Zero, null), null));
+                Execute(_membership.OnResponse(new ConsumerHeartbeatReply(refused.Error, refused.Message, 0, TimeSpan.Zero, null), null));
                 break;
             default:
                 break;
         }
 
-        if (Now - _heardAt >= _settings.SessionTimeout)
+        if (Now - _lastResponseAt >= _settings.SessionTimeout)
         {
-            Carry(_membership.OnSessionLost());
+            Execute(_membership.OnSessionLost());
         }
 
-        SayLater(Pause());
+        ScheduleHeartbeat(Pause());
     }
 
-    private void Carry(GroupEffect effect)
+    private void Execute(GroupEffect effect)
     {
         if (_membership.State is ConsumerMemberState.Member or ConsumerMemberState.Revoking)
         {
-            Context.Parent.Tell(new MemberMoved(Identity));
+            Context.Parent.Tell(new MemberIdentityChanged(Identity));
         }
 
         switch (effect)
@@ -199,7 +199,7 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
             case GroupEffect.Revoke revoke:
                 Context.Parent.Tell(new RevokeCommand(revoke.AreLost) { Only = revoke.Only });
                 break;
-            case GroupEffect.Assign assign:
+            case GroupEffect.ReplicaAssignment assign:
                 _logging.Debug("Group {0}: epoch {1} assigns {2} more partitions", _settings.GroupId, _membership.Epoch, assign.Partitions.Length);
                 Context.Parent.Tell(new AssignedByGroup(assign.Partitions, Identity));
                 break;
@@ -216,10 +216,10 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
 
     private GroupIdentity Identity => new(_membership.Epoch, _membership.MemberId);
 
-    private void OnGivenUp()
+    private void OnRevoked()
     {
         _membership.OnRevoked();
-        Say();
+        SendHeartbeat();
     }
 
     private void OnLeave()
@@ -231,23 +231,23 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
         }
 
         _isLeaving = true;
-        if (_isAsking)
+        if (_isHeartbeatInFlight)
         {
             // Wait for the heartbeat in flight: if the leave overtook a join, the member would stay in the group.
-            Timers.StartSingleTimer(nameof(GoodbyeTick), new GoodbyeTick(), LeaveTimeout);
+            Timers.StartSingleTimer(nameof(LeaveTick), new LeaveTick(), LeaveTimeout);
         }
         else
         {
-            SayGoodbye();
+            SendLeave();
         }
     }
 
     /// <summary>Sends the leave heartbeat, which is the member's last request.</summary>
-    private void SayGoodbye()
+    private void SendLeave()
     {
         Timers.CancelAll();
         Become(() => Receive<LeftGroup>(left => Context.Parent.Tell(left)));
-        _cluster.AskAnyAsync<ConsumerHeartbeatAnswered>(_membership.Leave(), LeaveTimeout, _ended.Token).PipeTo(Self, Self, _ => new LeftGroup(), _ => new LeftGroup());
+        _cluster.AskAnyAsync<ConsumerHeartbeatReply>(_membership.Leave(), LeaveTimeout, _ended.Token).PipeTo(Self, Self, _ => new LeftGroup(), _ => new LeftGroup());
     }
 
     private static async Task WatchAsync(Task connection, IActorRef self, CancellationToken ended)
@@ -264,27 +264,27 @@ internal sealed class ConsumerMemberActor : ReceiveActor, IWithTimers, IDisposab
     {
         if (lost.Connection == _connection)
         {
-            Say();
+            SendHeartbeat();
         }
     }
 
     private TimeSpan Pause() => _pause = _cluster.Settings.MetadataBackoff.After(_pause);
 
-    private void SayLater(TimeSpan pause) => Timers.StartSingleTimer(new HeartbeatTick(), new HeartbeatTick(), pause);
+    private void ScheduleHeartbeat(TimeSpan pause) => Timers.StartSingleTimer(new HeartbeatTick(), new HeartbeatTick(), pause);
 
     private sealed record HeartbeatFailed(Exception Error);
 
     private sealed record HeartbeatTick;
 
-    private sealed record GoodbyeTick;
+    private sealed record LeaveTick;
 
-    private sealed record TopicsRenewed(TimeSpan Pause);
+    private sealed record TopicsRefreshed(TimeSpan Pause);
 
     private sealed record ConnectionLost(Task Connection);
 }
 
 /// <summary>To the engine: the member's ID and epoch from now on.</summary>
-internal sealed record MemberMoved(GroupIdentity Identity);
+internal sealed record MemberIdentityChanged(GroupIdentity Identity);
 
 /// <summary>To the engine: the broker, or this group, does not support the KIP-848 protocol.</summary>
 internal sealed record ClassicGroupNeeded(ImmutableArray<string> Topics);

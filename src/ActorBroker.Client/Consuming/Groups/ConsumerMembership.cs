@@ -5,7 +5,7 @@ using ActorBroker.Messages;
 namespace ActorBroker.Client.Consuming;
 
 /// <summary>A partition with its topic ID, which distinguishes a re-created topic from the deleted one.</summary>
-internal readonly record struct GivenPartition(Guid TopicId, TopicPartition Partition);
+internal readonly record struct TopicIdPartition(Guid TopicId, TopicPartition Partition);
 
 internal enum ConsumerMemberState
 {
@@ -27,10 +27,10 @@ internal enum ConsumerMemberState
 /// <param name="memberId">Unique for each consumer.</param>
 internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArray<string> topics, string memberId)
 {
-    private const int Leaves = -1;
-    private const int LeavesForAWhile = -2;
-    private ImmutableHashSet<GivenPartition> _owned = [];
-    private ImmutableHashSet<GivenPartition> _revoking = [];
+    private const int LeaveEpoch = -1;
+    private const int StaticLeaveEpoch = -2;
+    private ImmutableHashSet<TopicIdPartition> _owned = [];
+    private ImmutableHashSet<TopicIdPartition> _revoking = [];
 
     public ConsumerMemberState State { get; private set; } = ConsumerMemberState.Joining;
 
@@ -40,35 +40,35 @@ internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArr
     public int Epoch { get; private set; }
 
     /// <summary>Builds the next heartbeat.</summary>
-    public ConsumerHeartbeat Heartbeat() => Say(Epoch);
+    public ConsumerHeartbeat Heartbeat() => BuildHeartbeat(Epoch);
 
     /// <summary>Builds the leave heartbeat. A static member leaves only temporarily.</summary>
     public ConsumerHeartbeat Leave()
     {
         State = ConsumerMemberState.Out;
-        return Say(settings.InstanceId.Length > 0 ? LeavesForAWhile : Leaves);
+        return BuildHeartbeat(settings.InstanceId.Length > 0 ? StaticLeaveEpoch : LeaveEpoch);
     }
 
     /// <param name="assigned">The target assignment; null if unchanged.</param>
-    public GroupEffect OnAnswered(ConsumerHeartbeatAnswered answer, ImmutableHashSet<GivenPartition>? assigned)
+    public GroupEffect OnResponse(ConsumerHeartbeatReply response, ImmutableHashSet<TopicIdPartition>? assigned)
     {
         if (State is ConsumerMemberState.Losing or ConsumerMemberState.Out)
         {
             return GroupEffect.Nothing.Instance;
         }
 
-        switch (answer.Error)
+        switch (response.Error)
         {
             case SessionError.None:
-                Epoch = answer.Epoch;
-                return State == ConsumerMemberState.Revoking ? GroupEffect.Nothing.Instance : Approach(assigned ?? _owned);
+                Epoch = response.Epoch;
+                return State == ConsumerMemberState.Revoking ? GroupEffect.Nothing.Instance : Reconcile(assigned ?? _owned);
             case SessionError.GroupNotFound or SessionError.UnsupportedVersion when State == ConsumerMemberState.Joining:
                 State = ConsumerMemberState.Out;
                 return GroupEffect.BecomeClassic.Instance;
             case SessionError.UnknownMember or SessionError.IllegalGeneration or SessionError.GroupNotFound or SessionError.UnsupportedVersion:
                 return OnSessionLost();
             default:
-                return SessionErrors.IsRetriable(answer.Error) ? GroupEffect.Nothing.Instance : Fail(answer);
+                return SessionErrors.IsRetriable(response.Error) ? GroupEffect.Nothing.Instance : Fail(response);
         }
     }
 
@@ -97,7 +97,7 @@ internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArr
         }
     }
 
-    private GroupEffect Approach(ImmutableHashSet<GivenPartition> target)
+    private GroupEffect Reconcile(ImmutableHashSet<TopicIdPartition> target)
     {
         State = ConsumerMemberState.Member;
         _revoking = _owned.Except(target);
@@ -109,16 +109,16 @@ internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArr
 
         var more = target.Except(_owned);
         _owned = target;
-        return more.IsEmpty ? GroupEffect.Nothing.Instance : new GroupEffect.Assign(NamesOf(more));
+        return more.IsEmpty ? GroupEffect.Nothing.Instance : new GroupEffect.ReplicaAssignment(NamesOf(more));
     }
 
-    private GroupEffect.Fail Fail(ConsumerHeartbeatAnswered answer)
+    private GroupEffect.Fail Fail(ConsumerHeartbeatReply response)
     {
         State = ConsumerMemberState.Out;
-        return new GroupEffect.Fail(new GroupException(answer.Error, $"Group {settings.GroupId} rejected this member: {answer.Error}, {answer.Message}"));
+        return new GroupEffect.Fail(new GroupException(response.Error, $"Group {settings.GroupId} rejected this member: {response.Error}, {response.Message}"));
     }
 
-    private ConsumerHeartbeat Say(int epoch) => new(
+    private ConsumerHeartbeat BuildHeartbeat(int epoch) => new(
         settings.GroupId,
         memberId,
         epoch,
@@ -129,5 +129,5 @@ internal sealed class ConsumerMembership(ConsumerSettings settings, ImmutableArr
         settings.ServerAssignor,
         [.. _owned.Select(each => (each.TopicId, each.Partition.Partition))]);
 
-    private static ImmutableArray<TopicPartition> NamesOf(ImmutableHashSet<GivenPartition> partitions) => [.. partitions.Select(each => each.Partition)];
+    private static ImmutableArray<TopicPartition> NamesOf(ImmutableHashSet<TopicIdPartition> partitions) => [.. partitions.Select(each => each.Partition)];
 }

@@ -27,7 +27,7 @@ internal abstract record GroupEffect
     }
 
     /// <summary>Add these partitions to the assignment.</summary>
-    public sealed record Assign(ImmutableArray<TopicPartition> Partitions) : GroupEffect;
+    public sealed record ReplicaAssignment(ImmutableArray<TopicPartition> Partitions) : GroupEffect;
 
     /// <summary>Join after a pause.</summary>
     public sealed record JoinLater : GroupEffect

@@ -17,7 +17,7 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
     private readonly GroupMembership _membership;
     private readonly ILoggingAdapter _logging = Context.GetLogger();
     private readonly CancellationTokenSource _ended = new();
-    private TimeSpan _heardAt;
+    private TimeSpan _lastResponseAt;
     private TimeSpan _pause;
     private bool _isHeartbeatSent;
     private bool _isRefreshing;
@@ -28,15 +28,15 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
         _settings = settings;
         _topics = topics;
         _membership = new GroupMembership(settings, topics);
-        Receive<GroupJoined>(reply => Carry(_membership.OnJoined(reply)));
-        Receive<GroupSynced>(reply => Carry(_membership.OnSynced(reply)));
-        Receive<HeartbeatAnswered>(OnHeartbeatAnswered);
+        Receive<GroupJoined>(reply => Execute(_membership.OnJoined(reply)));
+        Receive<GroupSynced>(reply => Execute(_membership.OnSynced(reply)));
+        Receive<HeartbeatCompleted>(OnHeartbeatCompleted);
         Receive<RequestFailed>(OnRequestFailed);
         Receive<TopicsFound>(OnTopicsFound);
-        Receive<CommitRefused>(refused => Carry(_membership.OnAnswered(refused.Generation, refused.Error)));
-        Receive<PartitionsGivenUp>(_ => Carry(_membership.OnRevoked()));
+        Receive<CommitRejected>(refused => Execute(_membership.OnResponse(refused.Generation, refused.Error)));
+        Receive<RevocationCompleted>(_ => Execute(_membership.OnRevoked()));
         Receive<HeartbeatTick>(_ => OnHeartbeatTick());
-        Receive<JoinTick>(_ => Carry(_membership.OnJoinDue()));
+        Receive<JoinTick>(_ => Execute(_membership.OnJoinDue()));
         Receive<LeaveCommand>(_ => OnLeave());
         Receive<LeftGroup>(left => Context.Parent.Tell(left));
     }
@@ -50,12 +50,12 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
     protected override void PreStart()
     {
         Timers.StartPeriodicTimer(new HeartbeatTick(), new HeartbeatTick(), _settings.HeartbeatInterval);
-        Carry(_membership.Begin());
+        Execute(_membership.Begin());
     }
 
     protected override void PostStop() => _ended.Cancel();
 
-    private void Carry(GroupEffect effect)
+    private void Execute(GroupEffect effect)
     {
         switch (effect)
         {
@@ -74,8 +74,8 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
             case GroupEffect.Revoke revoke:
                 Context.Parent.Tell(new RevokeCommand(revoke.AreLost));
                 break;
-            case GroupEffect.Assign assign:
-                (_heardAt, _pause) = (Now, TimeSpan.Zero);
+            case GroupEffect.ReplicaAssignment assign:
+                (_lastResponseAt, _pause) = (Now, TimeSpan.Zero);
                 _logging.Debug("Group {0}: generation {1} assigns {2} partitions", _settings.GroupId, _membership.Generation, assign.Partitions.Length);
                 Context.Parent.Tell(new AssignedByGroup(assign.Partitions, new GroupIdentity(_membership.Generation, _membership.MemberId)));
                 break;
@@ -102,7 +102,7 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
             Context.Parent.Tell(failed.Error);
         }
 
-        Carry(_membership.OnFailed(failed.Error));
+        Execute(_membership.OnFailed(failed.Error));
     }
 
     private void SendHeartbeat(HeartbeatGroup heartbeat)
@@ -113,31 +113,31 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
             _cluster.AskAnyAsync<GroupReply>(heartbeat, _settings.SessionTimeout, _ended.Token).PipeTo(
                 Self,
                 Self,
-                reply => new HeartbeatAnswered(heartbeat.Generation, reply.Error, null),
-                error => new HeartbeatAnswered(heartbeat.Generation, SessionError.None, error));
+                reply => new HeartbeatCompleted(heartbeat.Generation, reply.Error, null),
+                error => new HeartbeatCompleted(heartbeat.Generation, SessionError.None, error));
         }
     }
 
-    private void OnHeartbeatAnswered(HeartbeatAnswered answered)
+    private void OnHeartbeatCompleted(HeartbeatCompleted completed)
     {
         _isHeartbeatSent = false;
-        if (answered.Failure is null)
+        if (completed.Failure is null)
         {
-            _heardAt = Now;
-            Carry(_membership.OnAnswered(answered.Generation, answered.Error));
+            _lastResponseAt = Now;
+            Execute(_membership.OnResponse(completed.Generation, completed.Error));
         }
         else
         {
-            _logging.Debug("Group {0}: a heartbeat failed: {1}", _settings.GroupId, answered.Failure.Message);
+            _logging.Debug("Group {0}: a heartbeat failed: {1}", _settings.GroupId, completed.Failure.Message);
         }
     }
 
     private void OnHeartbeatTick()
     {
-        Carry(_membership.OnHeartbeatDue());
-        if (_membership.State == GroupState.Stable && Now - _heardAt > _settings.SessionTimeout)
+        Execute(_membership.OnHeartbeatDue());
+        if (_membership.State == GroupState.Stable && Now - _lastResponseAt > _settings.SessionTimeout)
         {
-            Carry(_membership.OnSessionLost());
+            Execute(_membership.OnSessionLost());
         }
 
         WatchTopics();
@@ -152,7 +152,7 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
         }
 
         var counts = CountPartitions();
-        Carry(_membership.OnTopics(counts));
+        Execute(_membership.OnTopics(counts));
         if (_membership.WatchedTopics.Any(topic => !counts.ContainsKey(topic)))
         {
             RefreshTopics(_cluster.View.Number);
@@ -178,7 +178,7 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
             return;
         }
 
-        Carry(found.Error is null ? _membership.OnTopics(CountPartitions()) : _membership.OnFailed(found.Error));
+        Execute(found.Error is null ? _membership.OnTopics(CountPartitions()) : _membership.OnFailed(found.Error));
     }
 
     private Dictionary<string, int> CountPartitions() => _membership.WatchedTopics
@@ -201,7 +201,7 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
     private static BrokerException AsBrokerError(Exception error) =>
         error as BrokerException ?? new BrokerException(SessionError.None, false, error.Message, error);
 
-    private sealed record HeartbeatAnswered(int Generation, SessionError Error, Exception? Failure);
+    private sealed record HeartbeatCompleted(int Generation, SessionError Error, Exception? Failure);
 
     private sealed record RequestFailed(BrokerException Error);
 
@@ -215,7 +215,7 @@ internal sealed class GroupMemberActor : ReceiveActor, IWithTimers, IDisposable
 /// <summary>To the engine: add these partitions to the assignment.</summary>
 internal sealed record AssignedByGroup(ImmutableArray<TopicPartition> Partitions, GroupIdentity Identity);
 
-/// <summary>To the engine: revoke partitions. The reply is one <see cref="PartitionsGivenUp"/>, even if the command is repeated meanwhile.</summary>
+/// <summary>To the engine: revoke partitions. The reply is one <see cref="RevocationCompleted"/>, even if the command is repeated meanwhile.</summary>
 internal sealed record RevokeCommand(bool AreLost)
 {
     /// <summary>Null: all.</summary>
@@ -223,13 +223,13 @@ internal sealed record RevokeCommand(bool AreLost)
 }
 
 /// <summary>To the member: the revocation is complete.</summary>
-internal sealed record PartitionsGivenUp;
+internal sealed record RevocationCompleted;
 
 /// <summary>To the engine: a fatal error has ended the membership.</summary>
 internal sealed record GroupFailed(GroupException Error);
 
 /// <summary>To the member: a commit failed with this error.</summary>
-internal sealed record CommitRefused(int Generation, SessionError Error);
+internal sealed record CommitRejected(int Generation, SessionError Error);
 
 /// <summary>To the member: leave the group. Answered by <see cref="LeftGroup"/>.</summary>
 internal sealed record LeaveCommand;

@@ -27,7 +27,7 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
     private ImmutableArray<AssignorMember> _members = [];
     private string _protocol = "";
     private bool _isLeader;
-    private bool _mustStartAnew;
+    private bool _mustResetMemberId;
     private Dictionary<string, int> _counts = new(StringComparer.Ordinal);
 
     public GroupState State { get; private set; } = GroupState.Out;
@@ -113,7 +113,7 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
         : GroupEffect.Nothing.Instance;
 
     /// <summary>Handles the result of a heartbeat or commit of that generation.</summary>
-    public GroupEffect OnAnswered(int generation, SessionError error)
+    public GroupEffect OnResponse(int generation, SessionError error)
     {
         if (generation != Generation || State is not (GroupState.Stable or GroupState.Revoking))
         {
@@ -125,7 +125,7 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
             case SessionError.RebalanceInProgress:
                 return State == GroupState.Stable ? Revoke(areLost: false) : GroupEffect.Nothing.Instance;
             case SessionError.UnknownMember:
-                _mustStartAnew = true;
+                _mustResetMemberId = true;
                 return Revoke(areLost: true);
             case SessionError.IllegalGeneration:
                 return Revoke(areLost: true);
@@ -139,7 +139,7 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
     /// <summary>No heartbeat succeeded within the session timeout, so the group has reassigned the partitions.</summary>
     public GroupEffect OnSessionLost()
     {
-        _mustStartAnew |= State is GroupState.Stable or GroupState.Revoking;
+        _mustResetMemberId |= State is GroupState.Stable or GroupState.Revoking;
         return State is GroupState.Stable ? Revoke(areLost: true) : GroupEffect.Nothing.Instance;
     }
 
@@ -151,7 +151,7 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
             return GroupEffect.Nothing.Instance;
         }
 
-        MemberId = _mustStartAnew ? "" : MemberId;
+        MemberId = _mustResetMemberId ? "" : MemberId;
         return Join();
     }
 
@@ -165,16 +165,16 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
     /// <summary>Leaves the group. A static member sends no LeaveGroup.</summary>
     public GroupEffect Leave()
     {
-        var mustTell = MemberId.Length > 0 && settings.InstanceId.Length == 0 && State is not (GroupState.Out or GroupState.Failed);
+        var sendsLeave = MemberId.Length > 0 && settings.InstanceId.Length == 0 && State is not (GroupState.Out or GroupState.Failed);
         State = GroupState.Out;
-        return mustTell ? new GroupEffect.Send(new LeaveGroup(settings.GroupId, MemberId, "")) : GroupEffect.Nothing.Instance;
+        return sendsLeave ? new GroupEffect.Send(new LeaveGroup(settings.GroupId, MemberId, "")) : GroupEffect.Nothing.Instance;
     }
 
     private GroupEffect.Send Join()
     {
         State = GroupState.Joining;
         Generation = -1;
-        _mustStartAnew = false;
+        _mustResetMemberId = false;
         var metadata = ConsumerProtocol.Subscription(topics);
         return new GroupEffect.Send(new JoinGroup(
             settings.GroupId,
@@ -209,10 +209,10 @@ internal sealed class GroupMembership(ConsumerSettings settings, ImmutableArray<
     private GroupEffect.Send Sync(ImmutableArray<GroupAssignment> shares) =>
         new(new SyncGroup(settings.GroupId, Generation, MemberId, settings.InstanceId, _protocol, shares));
 
-    private GroupEffect.Assign Stable(ImmutableArray<TopicPartition> partitions)
+    private GroupEffect.ReplicaAssignment Stable(ImmutableArray<TopicPartition> partitions)
     {
         State = GroupState.Stable;
-        return new GroupEffect.Assign(partitions);
+        return new GroupEffect.ReplicaAssignment(partitions);
     }
 
     private GroupEffect.Revoke Revoke(bool areLost)

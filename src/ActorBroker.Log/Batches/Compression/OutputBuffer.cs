@@ -12,7 +12,7 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     private const int WindowBytes = 128 * ByteSizes.KiB;
 
     private readonly int _bytesMax;
-    private readonly IPlainTarget? _target;
+    private readonly IDecompressionSink? _target;
     private byte[] _bytes;
     private int _dropped;
 
@@ -28,7 +28,7 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
     /// <param name="bytesMax">The output limit, regardless of the size that the input declares.</param>
     /// <param name="expectedBytes">A guess at the size, to save growing.</param>
     /// <param name="target">Receives the output; <see cref="Complete"/> passes it the last chunk.</param>
-    public OutputBuffer(int bytesMax, int expectedBytes, IPlainTarget target) : this(bytesMax, Math.Min(expectedBytes, WindowBytes)) => _target = target;
+    public OutputBuffer(int bytesMax, int expectedBytes, IDecompressionSink target) : this(bytesMax, Math.Min(expectedBytes, WindowBytes)) => _target = target;
 
     /// <summary>Whether the output is streamed to a target.</summary>
     public bool IsWindow => _target is not null;
@@ -53,7 +53,7 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
         Check.That(more >= 0);
         if (more > BytesLeft) return false;
         if (more <= _bytes.Length - Length) return true;
-        if (IsWindow && _bytes.Length >= WindowBytes && !TryPassOn()) return false;
+        if (IsWindow && _bytes.Length >= WindowBytes && !TryFlush()) return false;
         if (more <= _bytes.Length - Length) return true;
         var wanted = Math.Max((long)Length + more, Math.Min(2L * _bytes.Length, _bytesMax));
         var larger = ArrayPool<byte>.Shared.Rent((int)Math.Min(wanted, Array.MaxLength));
@@ -111,7 +111,7 @@ internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
         (_bytes, Length) = ([], 0);
     }
 
-    private bool TryPassOn()
+    private bool TryFlush()
     {
         var taken = _target!.Take(Written, isLast: false);
         if (taken < 0) return false;

@@ -30,7 +30,7 @@ public static class PayloadCodec
 
     /// <summary>Streams untrusted compressed bytes to a target. Memory use is independent of the content size, except for large blocks such as a raw snappy block. Never throws.</summary>
     /// <returns>An arbitrary error if the target stopped early; the target has the actual reason.</returns>
-    internal static BatchError Unpack(CompressionCodec codec, ReadOnlySpan<byte> input, int bytesMax, IPlainTarget target)
+    internal static BatchError Unpack(CompressionCodec codec, ReadOnlySpan<byte> input, int bytesMax, IDecompressionSink target)
     {
         using var output = new OutputBuffer(bytesMax, ExpectedBytes(input, bytesMax), target);
         var error = Decompress(codec, input, output);
@@ -41,7 +41,7 @@ public static class PayloadCodec
     /// <summary>Compresses bytes of our own. The caller disposes the lease.</summary>
     public static BatchLease Compress(CompressionCodec codec, ReadOnlySpan<byte> input)
     {
-        using var target = new PackingTarget(codec, UsualLevel(codec), input.Length, Array.MaxLength);
+        using var target = new CompressingSink(codec, UsualLevel(codec), input.Length, Array.MaxLength);
         target.Take(input, isLast: true);
         return target.ToLease();
     }
@@ -64,7 +64,7 @@ public static class PayloadCodec
 
         if (to == CompressionCodec.None && plainBytes > bytesMax) return null;
 
-        using var target = new PackingTarget(to, level, plainBytes, bytesMax);
+        using var target = new CompressingSink(to, level, plainBytes, bytesMax);
         if (from == CompressionCodec.None) target.Take(input, isLast: true);
         else Unpack(from, input, RecordReader.DecompressedBytesMax, target);
         return target.IsTooLarge ? null : target.ToLease();
@@ -91,7 +91,7 @@ public static class PayloadCodec
         _ => BatchError.UnknownCodec,
     };
 
-    private sealed class CountingTarget : IPlainTarget
+    private sealed class CountingTarget : IDecompressionSink
     {
         public int Bytes { get; private set; }
 

@@ -5,7 +5,7 @@ using Kind = Avro.Schema.Type;
 namespace ActorBroker.Connect.Schemas.Formats;
 
 /// <summary>Checks that the defaults of Avro fields have their fields' types. A reader that needs a wrong default fails.</summary>
-internal sealed class AvroDefaults(Effort effort)
+internal sealed class AvroDefaults(ComparisonBudget effort)
 {
     public void Check(RecordSchema record)
     {

@@ -5,7 +5,7 @@ namespace ActorBroker.Connect.Schemas.Formats;
 
 /// <summary>"Schema Resolution" of Avro's specification, without recursion: named types can be chained without limit.</summary>
 /// <param name="aliases">The aliases of the reader's types, as full names.</param>
-internal sealed class AvroResolution(IReadOnlySet<(string Name, string Alias)> aliases, Effort effort)
+internal sealed class AvroResolution(IReadOnlySet<(string Name, string Alias)> aliases, ComparisonBudget effort)
 {
     private readonly Queue<(Schema Reader, Schema Writer, Field? Place)> _open = [];
     private readonly HashSet<(string, string)> _seen = [];

@@ -7,7 +7,7 @@ namespace ActorBroker.Connect.Schemas.Formats;
 internal sealed class AvroSchema : IParsedSchema
 {
     public const string Type = "AVRO";
-    private const int NameLettersMax = 300;
+    private const int NameLengthMax = 300;
     private static readonly string[] Primitives = ["null", "boolean", "int", "long", "float", "double", "bytes", "string"];
     private readonly HashSet<(string Name, string Alias)> _aliases = [];
     private readonly HashSet<string> _defined = [.. Primitives];
@@ -28,10 +28,10 @@ internal sealed class AvroSchema : IParsedSchema
 
     public string Canonical { get; }
 
-    public string? FindProblemReading(IParsedSchema writer, Effort effort) => new AvroResolution(_aliases, effort).FindProblem(_schema, ((AvroSchema)writer)._schema);
+    public string? FindProblemReading(IParsedSchema writer, ComparisonBudget effort) => new AvroResolution(_aliases, effort).FindProblem(_schema, ((AvroSchema)writer)._schema);
 
     /// <exception cref="RegistryException">A default does not have its field's type.</exception>
-    public void CheckDefaults(Effort effort)
+    public void CheckDefaults(ComparisonBudget effort)
     {
         var own = _names.Names.Values.OfType<RecordSchema>().Where(record => !_imported.Contains(record.Fullname));
         foreach (var record in own) new AvroDefaults(effort).Check(record);
@@ -39,9 +39,9 @@ internal sealed class AvroSchema : IParsedSchema
 
     private static string FullName(string name, string space)
     {
-        if (name.Length + space.Length is > NameLettersMax and var length)
+        if (name.Length + space.Length is > NameLengthMax and var length)
         {
-            throw new FormatException($"a name has {length} characters, and the limit is {NameLettersMax}. Shorten it.");
+            throw new FormatException($"a name has {length} characters, and the limit is {NameLengthMax}. Shorten it.");
         }
 
         return space.Length == 0 || name.Contains('.', StringComparison.Ordinal) || Primitives.Contains(name) ? name : $"{space}.{name}";

@@ -8,14 +8,14 @@ internal interface IParsedSchema
 
     /// <param name="writer">The writer's schema, of the same schema type.</param>
     /// <returns>Null if a reader with this schema can read all data of the writer's schema; otherwise the reason.</returns>
-    string? FindProblemReading(IParsedSchema writer, Effort effort);
+    string? FindProblemReading(IParsedSchema writer, ComparisonBudget effort);
 }
 
 /// <summary>A referenced schema, with the name under which it is imported.</summary>
 internal sealed record Import(string Name, string Schema);
 
 /// <summary>Bounds the work of a comparison, because references let small schemas expand without limit.</summary>
-internal sealed class Effort(CancellationToken ct)
+internal sealed class ComparisonBudget(CancellationToken ct)
 {
     private const int StepsMax = 1_000_000;
     private const int DepthMax = 300;

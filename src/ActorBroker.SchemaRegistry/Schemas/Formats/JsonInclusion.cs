@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Schemas.Formats;
 /// <summary>Checks that a reader's JSON Schema accepts every value that a writer's accepts. The writer's keywords must imply each of the reader's; undecidable cases count as incompatible.</summary>
 /// <remarks>A null schema accepts everything. <c>oneOf</c> counts as <c>anyOf</c>. Patterns are compared as text, and run only on property names.</remarks>
 /// <param name="targets">The target of each schema that has a <c>$ref</c>.</param>
-internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targets, Effort effort)
+internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targets, ComparisonBudget effort)
 {
     /// <summary>With these, it depends on the value which properties and items count as evaluated.</summary>
     private static readonly string[] Conditional =
@@ -29,10 +29,10 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
     }
 
     /// <summary>Returns the first mismatch, or null if all results match.</summary>
-    private static Misfit? All(IEnumerable<Misfit?> results) => results.FirstOrDefault(result => result is not null);
+    private static Mismatch? All(IEnumerable<Mismatch?> results) => results.FirstOrDefault(result => result is not null);
 
     /// <summary>Returns null if any result matches, and otherwise the last mismatch.</summary>
-    private static Misfit? Any(IEnumerable<Misfit?> results, Misfit last)
+    private static Mismatch? Any(IEnumerable<Mismatch?> results, Mismatch last)
     {
         foreach (var result in results)
         {
@@ -51,7 +51,7 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
     private static JsonNode? UnevaluatedItems(JsonObject schema) =>
         Conditional.Concat(["allOf", "$ref", "contains"]).Any(schema.ContainsKey) ? null : schema["unevaluatedItems"];
 
-    private Misfit? Compare(JsonNode? reader, JsonNode? writer)
+    private Mismatch? Compare(JsonNode? reader, JsonNode? writer)
     {
         effort.Spend(1 + ((reader as JsonObject)?.Count ?? 0));
         if (reader is null || reader.GetValueKind() == JsonValueKind.True || writer?.GetValueKind() == JsonValueKind.False) return null;
@@ -60,34 +60,34 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
         if (!_assumed.TryAdd((read, written), true)) return null;
 
         effort.Spend(depth: ++_depth);
-        var misfit = All(PartsOf(read).Select(part => Compare(part, written))) ?? All(read.Select(each => Follows(each.Key, read, written)));
+        var mismatch = All(PartsOf(read).Select(part => Compare(part, written))) ?? All(read.Select(each => Follows(each.Key, read, written)));
         _depth--;
-        while (misfit is not null && _assumed.Count > before) _assumed.RemoveAt(_assumed.Count - 1);
-        return misfit;
+        while (mismatch is not null && _assumed.Count > before) _assumed.RemoveAt(_assumed.Count - 1);
+        return mismatch;
     }
 
     /// <summary>The subschemas that also apply, through <c>allOf</c> and <c>$ref</c>.</summary>
     private IEnumerable<JsonNode> PartsOf(JsonObject schema) => schema["allOf"].Items().Concat(targets.GetValueOrDefault(schema).Items());
 
     /// <summary>Checks that a reader's keyword is implied by the writer's keywords, by one of its subschemas, or by each of its alternatives.</summary>
-    private Misfit? Follows(string keyword, JsonObject reader, JsonNode writer)
+    private Mismatch? Follows(string keyword, JsonObject reader, JsonNode writer)
     {
         if (writer.GetValueKind() == JsonValueKind.False) return null;
         var written = writer as JsonObject ?? _empty;
         effort.Spend(depth: ++_depth);
-        var misfit = FollowsDirectly(keyword, reader, written);
-        if (misfit is not null)
+        var mismatch = FollowsDirectly(keyword, reader, written);
+        if (mismatch is not null)
         {
             var choices = new[] { written["anyOf"], written["oneOf"] }.OfType<JsonArray>().Select(list => All(list.Items().Select(choice => Follows(keyword, reader, choice))));
-            var elsewhere = Any(PartsOf(written).Select(part => Follows(keyword, reader, part)).Concat(choices), misfit);
-            if (elsewhere is null || !written.ContainsKey(keyword)) misfit = elsewhere;    // prefer the more specific mismatch
+            var elsewhere = Any(PartsOf(written).Select(part => Follows(keyword, reader, part)).Concat(choices), mismatch);
+            if (elsewhere is null || !written.ContainsKey(keyword)) mismatch = elsewhere;    // prefer the more specific mismatch
         }
 
         _depth--;
-        return misfit;
+        return mismatch;
     }
 
-    private Misfit? FollowsDirectly(string keyword, JsonObject reader, JsonObject writer) => !_limits.Concerns(keyword, writer) ? null : keyword switch
+    private Mismatch? FollowsDirectly(string keyword, JsonObject reader, JsonObject writer) => !_limits.Concerns(keyword, writer) ? null : keyword switch
     {
         "anyOf" or "oneOf" => Any(reader[keyword].Items().Select(choice => Compare(choice, writer)), new(reader, writer, $".{keyword}")),
         "properties" or "patternProperties" or "additionalProperties" => All(CompareProperties(keyword, reader, writer)),
@@ -104,7 +104,7 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
         _ => _limits.Holds(keyword, reader, writer) ? null : new(reader, writer, $".{keyword}"),
     };
 
-    private IEnumerable<Misfit?> CompareProperties(string keyword, JsonObject reader, JsonObject writer)
+    private IEnumerable<Mismatch?> CompareProperties(string keyword, JsonObject reader, JsonObject writer)
     {
         var (named, patterns, others) = PropertiesOf(writer);
         effort.Spend(named.Count + patterns.Count);
@@ -156,7 +156,7 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
             parts.SelectMany(part => part[keyword] as JsonObject ?? _empty).DistinctBy(each => each.Key).ToDictionary();
     }
 
-    private Misfit? CompareDependent(JsonNode? reader, JsonNode? writer)
+    private Mismatch? CompareDependent(JsonNode? reader, JsonNode? writer)
     {
         if (reader is not JsonArray names) return Compare(reader, writer);
         effort.Spend(names.Count + writer.Items().Count());
@@ -165,7 +165,7 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
             : null;
     }
 
-    private Misfit? CompareItems(JsonObject reader, JsonObject writer)
+    private Mismatch? CompareItems(JsonObject reader, JsonObject writer)
     {
         var (read, written) = (ItemsOf(reader), ItemsOf(writer));
         return All(Enumerable.Range(0, Math.Max(read.First.Count, written.First.Count) + 1)
@@ -174,5 +174,5 @@ internal sealed class JsonInclusion(IReadOnlyDictionary<JsonNode, JsonNode> targ
 
     private sealed record Properties(Dictionary<string, JsonNode?> Named, Dictionary<string, JsonNode?> Patterns, JsonNode? Others);
 
-    private sealed record Misfit(JsonNode Reader, JsonNode Writer, string Keyword = "");
+    private sealed record Mismatch(JsonNode Reader, JsonNode Writer, string Keyword = "");
 }

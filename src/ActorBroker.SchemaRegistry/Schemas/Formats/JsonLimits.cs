@@ -5,19 +5,19 @@ using System.Text.RegularExpressions;
 namespace ActorBroker.Connect.Schemas.Formats;
 
 /// <summary>Compares the JSON Schema keywords that need no recursion into subschemas.</summary>
-internal sealed class JsonLimits(Effort effort)
+internal sealed class JsonLimits(ComparisonBudget effort)
 {
-    private const int LettersOfStep = 16;
+    private const int CharactersPerStep = 16;
 
     /// <summary>Preparing a pattern for matching in linear time takes milliseconds.</summary>
-    private const int PatternsMax = 16, PatternLettersMax = 100;
+    private const int PatternsMax = 16, PatternLengthMax = 100;
     private readonly Dictionary<string, Regex?> _patterns = [];
 
     /// <returns>Null if the pattern is not run.</returns>
     public bool? Matches(string pattern, string name)
     {
-        effort.Spend(1 + (name.Length / LettersOfStep));
-        if (_patterns.Count < PatternsMax && pattern.Length <= PatternLettersMax && _patterns.TryAdd(pattern, null))
+        effort.Spend(1 + (name.Length / CharactersPerStep));
+        if (_patterns.Count < PatternsMax && pattern.Length <= PatternLengthMax && _patterns.TryAdd(pattern, null))
         {
             try
             {
@@ -29,7 +29,7 @@ internal sealed class JsonLimits(Effort effort)
             }
         }
 
-        return name.Length <= PatternLettersMax ? _patterns.GetValueOrDefault(pattern)?.IsMatch(name) : null;
+        return name.Length <= PatternLengthMax ? _patterns.GetValueOrDefault(pattern)?.IsMatch(name) : null;
     }
 
     /// <summary>Returns false if the keyword constrains a type that the writer never produces.</summary>
@@ -48,8 +48,8 @@ internal sealed class JsonLimits(Effort effort)
     public bool Holds(string keyword, JsonObject reader, JsonObject writer) => keyword switch
     {
         "type" => !TypesOf(writer).Except(TypesOf(reader)).Any(type => type != "integer" || !TypesOf(reader).Contains("number")),
-        "enum" or "const" => ValuesOf(writer) is { } written && !written.Select(Spelled).Except(ValuesOf(reader)!.Select(Spelled)).Any(),
-        "required" => reader[keyword].Items().ExceptBy(writer[keyword].Items().Select(Spelled), Spelled)
+        "enum" or "const" => ValuesOf(writer) is { } written && !written.Select(CanonicalText).Except(ValuesOf(reader)!.Select(CanonicalText)).Any(),
+        "required" => reader[keyword].Items().ExceptBy(writer[keyword].Items().Select(CanonicalText), CanonicalText)
             .All(name => reader["properties"]?[name.Text()!] is JsonObject property && property.ContainsKey("default")),
         "minimum" or "exclusiveMinimum" => Bound(writer, "minimum", "exclusiveMinimum", 1).CompareTo(Bound(reader, "minimum", "exclusiveMinimum", 1)) >= 0,
         "maximum" or "exclusiveMaximum" => Bound(writer, "maximum", "exclusiveMaximum", -1).CompareTo(Bound(reader, "maximum", "exclusiveMaximum", -1)) >= 0,
@@ -97,12 +97,12 @@ internal sealed class JsonLimits(Effort effort)
         return types;
     }
 
-    private bool IsSame(JsonObject reader, JsonObject writer, params string[] keywords) => keywords.All(keyword => Spelled(reader[keyword]) == Spelled(writer[keyword]));
+    private bool IsSame(JsonObject reader, JsonObject writer, params string[] keywords) => keywords.All(keyword => CanonicalText(reader[keyword]) == CanonicalText(writer[keyword]));
 
-    private string Spelled(JsonNode? value)
+    private string CanonicalText(JsonNode? value)
     {
         var text = value.Canonical();
-        effort.Spend(1 + (text.Length / LettersOfStep));
+        effort.Spend(1 + (text.Length / CharactersPerStep));
         return text;
     }
 }

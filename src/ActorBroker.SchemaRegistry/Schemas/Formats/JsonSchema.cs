@@ -9,7 +9,7 @@ internal sealed class JsonSchema : IParsedSchema
 {
     public const string Type = "JSON";
     public static readonly string[] ValueTypes = ["null", "boolean", "object", "array", "number", "integer", "string"];
-    private const int AddressLettersMax = 1000;
+    private const int AddressLengthMax = 1000;
     private static readonly Uri Home = new("schema://registry/");
     private readonly Dictionary<string, JsonNode> _addresses = [];
     private readonly Dictionary<JsonNode, Uri> _bases = [];
@@ -39,15 +39,15 @@ internal sealed class JsonSchema : IParsedSchema
     /// <returns>Null if the part has no <c>$ref</c>.</returns>
     public JsonNode? TargetOf(JsonObject part) => _targets.GetValueOrDefault(part);
 
-    public string? FindProblemReading(IParsedSchema writer, Effort effort)
+    public string? FindProblemReading(IParsedSchema writer, ComparisonBudget effort)
     {
         var other = (JsonSchema)writer;
         return new JsonInclusion(_targets.Concat(other._targets).ToDictionary(), effort).FindProblem(_root, other._root);
     }
 
-    private static Uri At(Uri from, string address) => new Uri(from, address) is { AbsoluteUri.Length: <= AddressLettersMax } found
+    private static Uri At(Uri from, string address) => new Uri(from, address) is { AbsoluteUri.Length: <= AddressLengthMax } found
         ? found
-        : throw new FormatException($"an $id, a $ref or the name of a reference has more than {AddressLettersMax} characters. Shorten it.");
+        : throw new FormatException($"an $id, a $ref or the name of a reference has more than {AddressLengthMax} characters. Shorten it.");
 
     private static bool IsFlag(JsonNode? node) => node?.GetValueKind() is JsonValueKind.True or JsonValueKind.False;
 

@@ -6,7 +6,7 @@ namespace ActorBroker.Connect.Schemas.Formats;
 internal sealed partial class ProtoText
 {
     private const int DepthMax = 32;
-    public const int NameLettersMax = 300;
+    public const int NameLengthMax = 300;
     private const int NamePartsMax = 64;
 
     /// <summary>After a syntax error the parser skips closing brackets, so only the total count bounds its depth.</summary>
@@ -69,7 +69,7 @@ internal sealed partial class ProtoText
 
         _nameParts = token is ";" or "=" or "," or ":" or "{" ? 0 : _nameParts + 1 + token.AsSpan().Count('.');
         Limit(_nameParts, NamePartsMax, "words and parts of names in a row");
-        Limit(token.Length, NameLettersMax, "characters in a name");
+        Limit(token.Length, NameLengthMax, "characters in a name");
         return token;
     }
 }

@@ -7,7 +7,7 @@ using static Proto::Google.Protobuf.Reflection.FieldDescriptorProto.Type;
 namespace ActorBroker.Connect.Schemas.Formats;
 
 /// <summary>Checks the rules of "Updating a Message Type" in Protobuf's guide. The package and the messages must also remain, because records refer to them.</summary>
-internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema writer, Effort effort)
+internal sealed class ProtobufEvolution(ProtobufSchema reader, ProtobufSchema writer, ComparisonBudget effort)
 {
     public string? FindProblem()
     {

@@ -52,7 +52,7 @@ internal sealed class ProtobufSchema : IParsedSchema
     /// <summary>The extensions at the top of each file, by the message that they extend and their number.</summary>
     public Dictionary<(string, int), (string Name, FieldDescriptorProto Field)> Extensions { get; } = [];
 
-    public string? FindProblemReading(IParsedSchema writer, Effort effort) => new ProtobufEvolution(this, (ProtobufSchema)writer, effort).FindProblem();
+    public string? FindProblemReading(IParsedSchema writer, ComparisonBudget effort) => new ProtobufEvolution(this, (ProtobufSchema)writer, effort).FindProblem();
 
     public string SyntaxOf(string message) => _syntaxes[message];
 
@@ -149,7 +149,7 @@ internal sealed class ProtobufSchema : IParsedSchema
         foreach (var message in messages)
         {
             var name = $"{scope}.{message.Name}";
-            ProtoText.Limit(name.Length, ProtoText.NameLettersMax, "characters in the full name of a message");
+            ProtoText.Limit(name.Length, ProtoText.NameLengthMax, "characters in the full name of a message");
             if (!Messages.TryAdd(name, (message, file == Own)))
             {
                 throw new FormatException($"message {name[1..]} is defined twice. Rename one.");

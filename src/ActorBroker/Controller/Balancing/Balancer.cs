@@ -9,14 +9,14 @@ internal static class Balancer
     /// <summary>The tolerated imbalance between two nodes, as a fraction of the mean. A reassignment copies a whole log.</summary>
     internal const double TolerableShare = 0.05;
 
-    internal readonly record struct PlannedMove(TopicPartition Partition, NodeId From, NodeId To);
+    internal readonly record struct PlannedReassignment(TopicPartition Partition, NodeId From, NodeId To);
 
     /// <summary>The reassignments to start now. Repeated planning converges, because each balancing step goes to a node with at least two partitions fewer.</summary>
     /// <param name="movesMax">The limit of concurrent reassignments in the cluster, including those in progress.</param>
     /// <param name="movesPerNodeMax">The same limit per source or target node.</param>
     /// <returns>At most one reassignment per partition, and none for a partition that has one in progress.</returns>
     /// <remarks>Cost: one pass over the partitions; when there is something to do, one more, and one over the topics for each move.</remarks>
-    public static IReadOnlyList<PlannedMove> Plan(ClusterImage image, int movesMax, int movesPerNodeMax)
+    public static IReadOnlyList<PlannedReassignment> Plan(ClusterImage image, int movesMax, int movesPerNodeMax)
     {
         var draft = new Draft(image, movesMax, movesPerNodeMax);
         if (draft.HasNothingToDo) return [];
@@ -53,9 +53,9 @@ internal static class Balancer
             }
         }
 
-        public List<PlannedMove> Moves { get; } = [];
+        public List<PlannedReassignment> Moves { get; } = [];
 
-        public bool HasNothingToDo => _movesLeft <= 0 || _nodes.Online.Length == 0 || (!IsDraining() && !FindPair(Level(), out _, out _));
+        public bool HasNothingToDo => _movesLeft <= 0 || _nodes.Online.Length == 0 || (!IsDraining() && !FindPair(MeanLoad(), out _, out _));
 
         private void Count(PartitionImage partition)
         {
@@ -63,27 +63,27 @@ internal static class Balancer
             if (partition.Move is { } move)
             {
                 _movesLeft--;
-                TakeSlot(_nodes.PlaceOf(move.From));
-                TakeSlot(_nodes.PlaceOf(move.To));
+                TakeSlot(_nodes.IndexOf(move.From));
+                TakeSlot(_nodes.IndexOf(move.To));
                 return;
             }
 
-            var place = PlaceIfMovable(_nodes, partition);
-            if (place >= 0) _movable[place]++;
+            var index = IndexIfMovable(_nodes, partition);
+            if (index >= 0) _movable[index]++;
         }
 
-        private void TakeSlot(int place)
+        private void TakeSlot(int index)
         {
-            if (place >= 0) _slots[place]--;
+            if (index >= 0) _slots[index]--;
         }
 
-        private bool CanGive(int place) => _slots[place] > 0 && _movable[place] > 0;
+        private bool CanGive(int index) => _slots[index] > 0 && _movable[index] > 0;
 
         private bool IsDraining()
         {
-            for (var place = 0; place < _nodes.Nodes.Length; place++)
+            for (var index = 0; index < _nodes.Nodes.Length; index++)
             {
-                if (IsEmptied(_nodes.Nodes[place]) && CanGive(place)) return true;
+                if (IsDrained(_nodes.Nodes[index]) && CanGive(index)) return true;
             }
 
             return false;
@@ -100,7 +100,7 @@ internal static class Balancer
         {
             for (var from = 0; from < _nodes.Nodes.Length; from++)
             {
-                if (!IsEmptied(_nodes.Nodes[from])) continue;
+                if (!IsDrained(_nodes.Nodes[from])) continue;
                 foreach (var topic in _topics)
                 {
                     while (_movesLeft > 0 && CanGive(from) && topic.Movable[from] > 0)
@@ -115,7 +115,7 @@ internal static class Balancer
 
         public void Balance()
         {
-            var level = Level();
+            var level = MeanLoad();
             while (_movesLeft > 0 && FindPair(level, out var from, out var to))
             {
                 var topic = MostUneven(from, to);
@@ -124,14 +124,14 @@ internal static class Balancer
         }
 
         /// <summary>The mean load. An overloaded node without movable partitions is excluded, because the other nodes could never reach that mean.</summary>
-        private double Level()
+        private double MeanLoad()
         {
-            var sum = _nodes.Online.Sum(place => (long)_loads[place]);
+            var sum = _nodes.Online.Sum(index => (long)_loads[index]);
             var count = _nodes.Online.Length;
-            foreach (var place in _nodes.Online.Where(place => _movable[place] == 0).OrderByDescending(place => _loads[place]))
+            foreach (var index in _nodes.Online.Where(index => _movable[index] == 0).OrderByDescending(index => _loads[index]))
             {
-                if (count == 1 || _loads[place] <= (double)sum / count) break;
-                sum -= _loads[place];
+                if (count == 1 || _loads[index] <= (double)sum / count) break;
+                sum -= _loads[index];
                 count--;
             }
 
@@ -142,9 +142,9 @@ internal static class Balancer
         private bool FindPair(double level, out int from, out int to)
         {
             from = -1;
-            foreach (var place in _nodes.Online)
+            foreach (var index in _nodes.Online)
             {
-                if (CanGive(place) && (from < 0 || _loads[place] > _loads[from])) from = place;
+                if (CanGive(index) && (from < 0 || _loads[index] > _loads[from])) from = index;
             }
 
             to = Emptiest(null);
@@ -156,15 +156,15 @@ internal static class Balancer
         private int Emptiest(int[]? inTopic)
         {
             var best = -1;
-            foreach (var place in _nodes.Online)
+            foreach (var index in _nodes.Online)
             {
-                if (_slots[place] <= 0) continue;
-                if (best < 0 || Rank(place).CompareTo(Rank(best)) < 0) best = place;
+                if (_slots[index] <= 0) continue;
+                if (best < 0 || Rank(index).CompareTo(Rank(best)) < 0) best = index;
             }
 
             return best;
 
-            (int, int) Rank(int place) => (inTopic?[place] ?? 0, _loads[place]);
+            (int, int) Rank(int index) => (inTopic?[index] ?? 0, _loads[index]);
         }
 
         private Spread MostUneven(int from, int to)
@@ -183,7 +183,7 @@ internal static class Balancer
         {
             Check.That(from != to && _slots[from] > 0 && _slots[to] > 0);
             var number = topic.TakeNext(from, to);
-            Moves.Add(new PlannedMove(new TopicPartition(topic.Name, number), _nodes.Nodes[from].Id, _nodes.Nodes[to].Id));
+            Moves.Add(new PlannedReassignment(new TopicPartition(topic.Name, number), _nodes.Nodes[from].Id, _nodes.Nodes[to].Id));
             _movesLeft--;
             _slots[from]--;
             _slots[to]--;
@@ -210,8 +210,8 @@ internal static class Balancer
             foreach (var partition in topic.Partitions)
             {
                 nodes.CountReplicas(partition, Held);
-                var place = PlaceIfMovable(nodes, partition);
-                if (place >= 0) Movable[place]++;
+                var index = IndexIfMovable(nodes, partition);
+                if (index >= 0) Movable[index]++;
             }
         }
 
@@ -229,7 +229,7 @@ internal static class Balancer
         public int TakeNext(int from, int to)
         {
             Check.That(Movable[from] > 0);
-            while (PlaceIfMovable(_nodes, _topic.Partitions[_next[from]]) != from) _next[from]++;
+            while (IndexIfMovable(_nodes, _topic.Partitions[_next[from]]) != from) _next[from]++;
             Movable[from]--;
             Held[from]--;
             Held[to]++;
@@ -238,16 +238,16 @@ internal static class Balancer
     }
 
     /// <summary>The node is drained. A node that is only shutting down keeps its replicas.</summary>
-    private static bool IsEmptied(NodeImage node) => node is { Status: NodeStatus.Draining, IsDrained: true };
+    private static bool IsDrained(NodeImage node) => node is { Status: NodeStatus.Draining, IsDrained: true };
 
     /// <summary>The index of the online node that holds and leads the only replica; −1 if the partition must stay. A manually placed partition moves only if its node is drained or its assigned node is unknown.</summary>
-    private static int PlaceIfMovable(NodeTable nodes, PartitionImage partition)
+    private static int IndexIfMovable(NodeTable nodes, PartitionImage partition)
     {
         if (partition.Move is not null || partition.Replicas.Length != 1 || partition.Leader != partition.Replicas[0]) return -1;
-        var place = nodes.PlaceOf(partition.Leader);
-        if (place < 0) return -1;
-        var node = nodes.Nodes[place];
-        var isUnpinned = partition.Placed is null || (partition.Placed is [var only] && nodes.PlaceOf(only) < 0);
-        return IsEmptied(node) || (node.Status == NodeStatus.Online && isUnpinned) ? place : -1;
+        var index = nodes.IndexOf(partition.Leader);
+        if (index < 0) return -1;
+        var node = nodes.Nodes[index];
+        var isUnpinned = partition.Placed is null || (partition.Placed is [var only] && nodes.IndexOf(only) < 0);
+        return IsDrained(node) || (node.Status == NodeStatus.Online && isUnpinned) ? index : -1;
     }
 }

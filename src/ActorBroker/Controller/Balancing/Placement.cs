@@ -12,11 +12,11 @@ internal static class Placement
     /// <param name="partitions">The number of new partitions.</param>
     /// <param name="replicas">The replication factor. Replicas go to different racks while possible; nodes without a rack count as one rack.</param>
     /// <param name="existing">The partitions that the topic has already, as the image has them; null for a new topic.</param>
-    /// <param name="isHeard">Unresponsive nodes are chosen last as replicas and leaders, because they would delay the partition. Null: all are responsive.</param>
+    /// <param name="isResponsive">Unresponsive nodes are chosen last as replicas and leaders, because they would delay the partition. Null: all are responsive.</param>
     /// <returns>The replicas of each new partition, preferred leader first; null if the factor exceeds <see cref="ClusterImage.PlaceableNodes"/>.</returns>
     /// <remarks>Cost: one pass over the image unless its totals are given, then replicas × nodes for each new partition.</remarks>
     public static ImmutableArray<ImmutableArray<NodeId>>? Assign(
-        ClusterImage image, int partitions, int replicas, ImmutableArray<PartitionImage>? existing, Func<NodeId, bool>? isHeard = null,
+        ClusterImage image, int partitions, int replicas, ImmutableArray<PartitionImage>? existing, Func<NodeId, bool>? isResponsive = null,
         TopicTotals? totals = null)
     {
         Check.That(partitions >= 0);
@@ -25,10 +25,10 @@ internal static class Placement
         if (image.PlaceableNodes < replicas) return null;
 
         var onlineOrAwaited = Enumerable.Range(0, nodes.Nodes.Length)
-            .Where(place => nodes.Online.Contains(place) || nodes.Nodes[place].IsAwaited);
+            .Where(index => nodes.Online.Contains(index) || nodes.Nodes[index].IsAwaited);
         var candidates = nodes.Online.Length >= replicas ? nodes.Online : onlineOrAwaited.ToArray();
         var choice = new Choice(
-            nodes, candidates, totals ?? new TopicTotals(image), existing is { IsDefault: false } given ? given : [], isHeard);
+            nodes, candidates, totals ?? new TopicTotals(image), existing is { IsDefault: false } given ? given : [], isResponsive);
         var assigned = ImmutableArray.CreateBuilder<ImmutableArray<NodeId>>(partitions);
         for (var i = 0; i < partitions; i++) assigned.Add(choice.Next(replicas));
         return assigned.MoveToImmutable();
@@ -48,7 +48,7 @@ internal static class Placement
         private readonly bool[] _isSilent;
         private readonly List<int> _chosen = [];
 
-        public Choice(NodeTable nodes, int[] candidates, TopicTotals totals, ImmutableArray<PartitionImage> existing, Func<NodeId, bool>? isHeard)
+        public Choice(NodeTable nodes, int[] candidates, TopicTotals totals, ImmutableArray<PartitionImage> existing, Func<NodeId, bool>? isResponsive)
         {
             (_nodes, _candidates) = (nodes, candidates);
             (_inTopic, _leadsInTopic) = Count(existing);
@@ -56,7 +56,7 @@ internal static class Placement
             var names = nodes.Nodes.Select(node => node.Rack ?? "").Distinct().ToArray();
             _racks = [.. nodes.Nodes.Select(node => Array.IndexOf(names, node.Rack ?? ""))];
             _isRackUsed = new bool[names.Length];
-            _isSilent = [.. nodes.Nodes.Select(node => node.IsAwaited || isHeard?.Invoke(node.Id) == false)];
+            _isSilent = [.. nodes.Nodes.Select(node => node.IsAwaited || isResponsive?.Invoke(node.Id) == false)];
         }
 
         public ImmutableArray<NodeId> Next(int replicas)
@@ -65,38 +65,38 @@ internal static class Placement
             Array.Clear(_isRackUsed);
             while (_chosen.Count < replicas)
             {
-                var place = Best();
-                _chosen.Add(place);
-                _isRackUsed[_racks[place]] = true;
-                _inTopic[place]++;
-                _inAll[place]++;
+                var index = Best();
+                _chosen.Add(index);
+                _isRackUsed[_racks[index]] = true;
+                _inTopic[index]++;
+                _inAll[index]++;
             }
 
             PutLeaderFirst();
-            return [.. _chosen.Select(place => _nodes.Nodes[place].Id)];
+            return [.. _chosen.Select(index => _nodes.Nodes[index].Id)];
         }
 
         /// <summary>The index of the best node for the next replica. The lowest id wins a tie.</summary>
         private int Best()
         {
             var best = -1;
-            foreach (var place in _candidates)
+            foreach (var index in _candidates)
             {
-                if (_chosen.Contains(place)) continue;
-                if (best < 0 || Rank(place).CompareTo(Rank(best)) < 0) best = place;
+                if (_chosen.Contains(index)) continue;
+                if (best < 0 || Rank(index).CompareTo(Rank(best)) < 0) best = index;
             }
 
             Check.That(best >= 0);
             return best;
         }
 
-        private (bool IsSilent, bool IsRackUsed, int InTopic, int InAll) Rank(int place) =>
-            (_isSilent[place], _isRackUsed[_racks[place]], _inTopic[place], _inAll[place]);
+        private (bool IsSilent, bool IsRackUsed, int InTopic, int InAll) Rank(int index) =>
+            (_isSilent[index], _isRackUsed[_racks[index]], _inTopic[index], _inAll[index]);
 
         /// <summary>The replica with the fewest leaderships leads. It is chosen last, so that balancing leaders does not unbalance replicas.</summary>
         private void PutLeaderFirst()
         {
-            var leader = _chosen.MinBy(place => (_isSilent[place], _leadsInTopic[place], _leadsInAll[place], place));
+            var leader = _chosen.MinBy(index => (_isSilent[index], _leadsInTopic[index], _leadsInAll[index], index));
             _chosen.Remove(leader);
             _chosen.Insert(0, leader);
             _leadsInTopic[leader]++;

@@ -22,7 +22,7 @@ internal sealed class ReplicaBalancer
         _loads = _nodes.Zeros();
         _slots = _nodes.Zeros();
         Array.Fill(_slots, movesPerNodeMax);
-        _racks = _nodes.Online.DistinctBy(place => _nodes.Nodes[place].Rack).Count();
+        _racks = _nodes.Online.DistinctBy(nodeIndex => _nodes.Nodes[nodeIndex].Rack).Count();
         foreach (var partition in image.Topics.Values.SelectMany(topic => topic.Partitions))
         {
             _nodes.CountReplicas(partition, _loads);
@@ -41,14 +41,14 @@ internal sealed class ReplicaBalancer
     /// <param name="movesMax">The limit of concurrent reassignments in the cluster, including those in progress.</param>
     /// <param name="movesPerNodeMax">The same limit per source or target node.</param>
     /// <remarks>Cost: one pass over the partitions; when the nodes differ, one more.</remarks>
-    public static IReadOnlyList<Balancer.PlannedMove> Plan(ClusterImage image, int movesMax, int movesPerNodeMax) =>
+    public static IReadOnlyList<Balancer.PlannedReassignment> Plan(ClusterImage image, int movesMax, int movesPerNodeMax) =>
         new ReplicaBalancer(image, movesMax, movesPerNodeMax).Plan();
 
-    private bool IsEven => _nodes.Online.Length == 0 || _nodes.Online.Max(place => _loads[place]) - _nodes.Online.Min(place => _loads[place]) <= _tolerable;
+    private bool IsEven => _nodes.Online.Length == 0 || _nodes.Online.Max(nodeIndex => _loads[nodeIndex]) - _nodes.Online.Min(nodeIndex => _loads[nodeIndex]) <= _tolerable;
 
-    private List<Balancer.PlannedMove> Plan()
+    private List<Balancer.PlannedReassignment> Plan()
     {
-        List<Balancer.PlannedMove> moves = [];
+        List<Balancer.PlannedReassignment> moves = [];
         if (_movesLeft <= 0 || (IsEven && !_lacksRacks))
         {
             return moves;
@@ -68,7 +68,7 @@ internal sealed class ReplicaBalancer
                 if (partition is { Move: null, Placed: null, Replicas.Length: > 1 } && _image.LeaderOf(partition) != NodeId.None
                     && (FindMissingRack(partition) ?? Find(partition, inTopic)) is var (from, to))
                 {
-                    moves.Add(new Balancer.PlannedMove(new TopicPartition(topic.Name, partition.Number), _nodes.Nodes[from].Id, _nodes.Nodes[to].Id));
+                    moves.Add(new Balancer.PlannedReassignment(new TopicPartition(topic.Name, partition.Number), _nodes.Nodes[from].Id, _nodes.Nodes[to].Id));
                     (_loads[from], _loads[to], inTopic[from], inTopic[to]) = (_loads[from] - 1, _loads[to] + 1, inTopic[from] - 1, inTopic[to] + 1);
                     (_slots[from], _slots[to]) = (_slots[from] - 1, _slots[to] - 1);
                     if (--_movesLeft == 0)
@@ -106,8 +106,8 @@ internal sealed class ReplicaBalancer
             return null;
         }
 
-        var from = partition.Replicas.GroupBy(RackOf).MaxBy(rack => rack.Count())!.Select(_nodes.PlaceOf).MaxBy(place => _loads[place]);
-        var to = _nodes.Online.Where(place => IndexOfRack(partition, _nodes.Nodes[place].Rack) < 0).MinBy(place => _loads[place]);
+        var from = partition.Replicas.GroupBy(RackOf).MaxBy(rack => rack.Count())!.Select(_nodes.IndexOf).MaxBy(nodeIndex => _loads[nodeIndex]);
+        var to = _nodes.Online.Where(nodeIndex => IndexOfRack(partition, _nodes.Nodes[nodeIndex].Rack) < 0).MinBy(nodeIndex => _loads[nodeIndex]);
         return _slots[from] > 0 && _slots[to] > 0 ? (from, to) : null;
     }
 
@@ -133,7 +133,7 @@ internal sealed class ReplicaBalancer
         var bestRank = (IsFollower: false, Difference: 0);
         foreach (var replica in partition.Replicas)
         {
-            var from = _nodes.PlaceOf(replica);
+            var from = _nodes.IndexOf(replica);
             if (from < 0 || _slots[from] <= 0 || _nodes.Nodes[from].Status != NodeStatus.Online)
             {
                 continue;
@@ -158,9 +158,9 @@ internal sealed class ReplicaBalancer
 
     private void TakeSlot(NodeId node)
     {
-        if (_nodes.PlaceOf(node) is >= 0 and var place)
+        if (_nodes.IndexOf(node) is >= 0 and var nodeIndex)
         {
-            _slots[place]--;
+            _slots[nodeIndex]--;
         }
     }
 }

@@ -7,15 +7,15 @@ namespace ActorBroker.Controller.Balancing;
 /// <summary>Plans the next replica additions, replacements and removals. Manual placements come first. Then it moves replicated partitions off drained or lost nodes, and grows internal topics to the default replication factor. The <see cref="Balancer"/> moves single replicas off drained nodes.</summary>
 /// <param name="mustLeave">Whether a node must lose its replicas of replicated partitions.</param>
 /// <param name="isHeld">Whether a partition must not start a reassignment now.</param>
-/// <param name="ownReplicas">The target replication factor of internal topics.</param>
+/// <param name="internalReplicas">The target replication factor of internal topics.</param>
 /// <param name="mayBegin">Whether single-replica internal partitions may start to grow. One that has started always continues, because two replicas are less available than one.</param>
 internal sealed class ReplicaPlanner(
-    ClusterImage image, ClusterLimits limits, Predicate<NodeId> mustLeave, Predicate<TopicPartition> isHeld, int ownReplicas, bool mayBegin)
+    ClusterImage image, ClusterLimits limits, Predicate<NodeId> mustLeave, Predicate<TopicPartition> isHeld, int internalReplicas, bool mayBegin)
 {
     private readonly HashSet<NodeId> _leaving = [.. image.Nodes.Keys.Where(node => mustLeave(node))];
     private readonly Dictionary<NodeId, int> _busy = [];
-    private readonly List<Balancer.PlannedMove> _wanted = [];
-    private readonly List<Balancer.PlannedMove> _needed = [];
+    private readonly List<Balancer.PlannedReassignment> _wanted = [];
+    private readonly List<Balancer.PlannedReassignment> _needed = [];
     private readonly NodeTable _nodes = new(image);
     private int[]? _loads;
 
@@ -24,7 +24,7 @@ internal sealed class ReplicaPlanner(
 
     /// <returns>At most one reassignment per partition, and none for a partition that has one. All count toward the cluster's limit; automatic ones also obey the per-node limit.</returns>
     /// <remarks>Cost: one pass over the partitions; when something is to be done, one more, and one when a node has to be chosen.</remarks>
-    public List<Balancer.PlannedMove> Plan()
+    public List<Balancer.PlannedReassignment> Plan()
     {
         var free = limits.MovesMax;
         var isDue = _leaving.Count > 0;
@@ -32,7 +32,7 @@ internal sealed class ReplicaPlanner(
         {
             if (partition.Move is { } move)
             {
-                HasTooFew |= IsOwn(topic) && move.From == NodeId.None;
+                HasTooFew |= IsInternal(topic) && move.From == NodeId.None;
                 if (partition.HasMajority(image.IsOnline))
                 {
                     free--;    // reassignments without a majority may wait indefinitely, and take no slot
@@ -79,7 +79,7 @@ internal sealed class ReplicaPlanner(
 
             if (Step(partition, reassignment) is var (from, to))
             {
-                _wanted.Add(new Balancer.PlannedMove(name, from, to));
+                _wanted.Add(new Balancer.PlannedReassignment(name, from, to));
                 return;
             }
         }
@@ -99,17 +99,17 @@ internal sealed class ReplicaPlanner(
         }
     }
 
-    private static bool IsOwn(TopicImage topic) => topic.IsInternal || ReservedNames.Has(ResourceKind.Topic, topic.Name);
+    private static bool IsInternal(TopicImage topic) => topic.IsInternal || ReservedNames.Has(ResourceKind.Topic, topic.Name);
 
     /// <summary>Internal topics grow automatically, because an operator who adds nodes would overlook them.</summary>
-    private bool IsTooFew(TopicImage topic, PartitionImage partition) => IsOwn(topic) && partition.Placed is null && partition.Replicas.Length < ownReplicas
+    private bool IsTooFew(TopicImage topic, PartitionImage partition) => IsInternal(topic) && partition.Placed is null && partition.Replicas.Length < internalReplicas
         && (mayBegin || partition.Replicas.Length > 1);
 
     private void Add(PartitionImage partition, TopicPartition name)
     {
         if (HasRoom(partition.Leader) && Choose(partition, NodeId.None, HasRoom) is { } place)
         {
-            _needed.Add(new Balancer.PlannedMove(name, NodeId.None, place));
+            _needed.Add(new Balancer.PlannedReassignment(name, NodeId.None, place));
             Count(partition.Leader);
             Count(place);
         }
@@ -126,9 +126,9 @@ internal sealed class ReplicaPlanner(
             }
 
             var place = Choose(partition, replica, HasRoom);
-            if (place is not null || (image.Nodes[replica].IsGivenUp && !HasPlace(partition)))
+            if (place is not null || (image.Nodes[replica].IsGivenUp && !HasEligibleNode(partition)))
             {
-                _needed.Add(new Balancer.PlannedMove(name, replica, place ?? NodeId.None));
+                _needed.Add(new Balancer.PlannedReassignment(name, replica, place ?? NodeId.None));
                 Count(replica);
                 Count(place ?? NodeId.None);
                 return;
@@ -137,7 +137,7 @@ internal sealed class ReplicaPlanner(
     }
 
     /// <summary>Whether any node could take another replica, ignoring the concurrency limits.</summary>
-    private bool HasPlace(PartitionImage partition) =>
+    private bool HasEligibleNode(PartitionImage partition) =>
         _nodes.Online.Any(place => _nodes.Nodes[place].Id is var node && !partition.Replicas.Contains(node) && !_leaving.Contains(node));
 
     /// <summary>Adds first, then replaces, then removes, so the replica count never falls below both the old and the new count.</summary>

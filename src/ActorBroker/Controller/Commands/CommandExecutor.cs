@@ -35,7 +35,7 @@ internal sealed class CommandExecutor(
     public void Handle(ForwardedCommand forwarded, IActorRef link)
     {
         var sender = new CommandSender(link, forwarded.Call, forwarded.Origin);
-        if (_forwarded.TryBegin(sender, out var answer))
+        if (_forwarded.TryBegin(sender, out var response))
         {
             if (_backlog.Count > 0 || now() - _lastTick > TickOverdueAfter)
             {
@@ -46,9 +46,9 @@ internal sealed class CommandExecutor(
                 Execute(forwarded, sender);
             }
         }
-        else if (answer is not null)
+        else if (response is not null)
         {
-            link.Tell(answer, self);
+            link.Tell(response, self);
         }
     }
 
@@ -136,8 +136,8 @@ internal sealed class CommandExecutor(
 
     private void Send(CommandSender sender, IReply reply)
     {
-        var answer = new CommandAnswered(sender.Call, metadata.State.Image.Version, reply);
-        _forwarded.Answered(sender, answer, now());
-        sender.Client.Tell(answer, self);
+        var response = new CommandResponded(sender.Call, metadata.State.Image.Version, reply);
+        _forwarded.Responded(sender, response, now());
+        sender.Client.Tell(response, self);
     }
 }

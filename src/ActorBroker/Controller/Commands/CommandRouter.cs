@@ -27,7 +27,7 @@ internal sealed class CommandRouter(Guid origin, IActorRef self, Func<LeaderLink
     private static readonly TimeSpan ResendFor = TimeSpan.FromSeconds(20);
 
     private readonly SortedDictionary<long, Call> _open = [];
-    private readonly List<(long Version, Call Call, IReply Reply)> _answered = [];
+    private readonly List<(long Version, Call Call, IReply Reply)> _responded = [];
     private long _calls = BitConverter.ToInt64(origin.ToByteArray()) & (long.MaxValue >> 1);    // responses carry only the number
     private long _version;
 
@@ -64,45 +64,45 @@ internal sealed class CommandRouter(Guid origin, IActorRef self, Func<LeaderLink
     /// <summary>The controller stops. Successful commands are answered as such, although this node's image will not show them.</summary>
     public void Abandon()
     {
-        ImageMoved(long.MaxValue);
+        OnImagePublished(long.MaxValue);
         foreach (var call in _open.Values.ToArray())
         {
             Refuse(call, "This node's controller has stopped; check whether the change was made.");
         }
     }
 
-    public void Answered(CommandAnswered answer)
+    public void Responded(CommandResponded response)
     {
-        if (!_open.TryGetValue(answer.Call, out var call))
+        if (!_open.TryGetValue(response.Call, out var call))
         {
             return;
         }
 
-        if (call.IsRetriable && answer.Reply is ControllerRefused { Error: ControllerError.NotAvailable } refused)
+        if (call.IsRetriable && response.Reply is ControllerRefused { Error: ControllerError.NotAvailable } refused)
         {
             call.LastRefusal = refused.Message;
         }
-        else if (answer.Version <= _version)
+        else if (response.Version <= _version)
         {
-            Complete(call, answer.Reply);
+            Complete(call, response.Reply);
         }
         else
         {
             _open.Remove(call.Number);
-            _answered.Add((answer.Version, call, answer.Reply));
+            _responded.Add((response.Version, call, response.Reply));
         }
     }
 
     /// <summary>This node's image has reached <paramref name="version"/>.</summary>
-    public void ImageMoved(long version)
+    public void OnImagePublished(long version)
     {
         _version = version;
-        foreach (var (_, call, reply) in _answered.Where(each => each.Version <= version))
+        foreach (var (_, call, reply) in _responded.Where(each => each.Version <= version))
         {
             deliver(call.Client, reply);
         }
 
-        _answered.RemoveAll(each => each.Version <= version);
+        _responded.RemoveAll(each => each.Version <= version);
     }
 
     public void OnTick(TimeSpan now)

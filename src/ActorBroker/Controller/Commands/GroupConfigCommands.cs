@@ -47,7 +47,7 @@ internal static class GroupConfigCommands
             AssignmentIntervalMs = command.Changes.GetValueOrDefault(GroupConfigured.AssignmentInterval, before?.AssignmentIntervalMs),
             Share = share.Count > 0 ? share : null,
         };
-        if (leader.Peers.WhoReadsLess(leader.Tip.Image, leader.Settings.Node.Id, MetadataState.GroupConfigsSince) is { } node)
+        if (leader.Peers.FindOlderNode(leader.Tip.Image, leader.Settings.Node.Id, MetadataState.GroupConfigsSince) is { } node)
         {
             leader.Reply(sender, new ControllerRefused(command.Id, ControllerError.NotAvailable, NotUpgraded(node)));
         }

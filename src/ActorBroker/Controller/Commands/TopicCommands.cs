@@ -14,7 +14,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     private const int ProducerIdsPerReservation = 1000;
 
     /// <summary>The only value of each setting that nodes before <see cref="MetadataState.TopicDefaultsSince"/> accept; null if they lack the setting.</summary>
-    private static readonly Dictionary<string, string?> OnceFixed = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string?> LegacyFixedValues = new(StringComparer.Ordinal)
     {
         ["cleanup.policy"] = "delete",
         ["compression.type"] = "producer",
@@ -93,7 +93,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             }
             else
             {
-                NotKnown(sender, command.Id, topic.Name);
+                ReplyOutcomeUnknown(sender, command.Id, topic.Name);
             }
         });
     }
@@ -182,7 +182,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return;
         }
 
-        if (WhyNotYet(isForAll ? Math.Max(MetadataState.TopicDefaultsSince, Since(configs)) : Since(configs)) is { } reason)
+        if (UpgradeProblem(isForAll ? Math.Max(MetadataState.TopicDefaultsSince, Since(configs)) : Since(configs)) is { } reason)
         {
             Refuse(sender, command.Id, ControllerError.NotAvailable, reason);
             return;
@@ -219,21 +219,21 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             return TopicConfigValues.Since;
         }
 
-        var isNewValue = OnceFixed.TryGetValue(name, out var known) && value != known;
+        var isNewValue = LegacyFixedValues.TryGetValue(name, out var known) && value != known;
         return isNewValue ? MetadataState.TopicDefaultsSince : TopicSetting.All[name].Since;
     }
 
-    private string? WhyNotYet(int version) => version > 0 && leadership.Peers.WhoReadsLess(Tip, Settings.Node.Id, version) is { } node
+    private string? UpgradeProblem(int version) => version > 0 && leadership.Peers.FindOlderNode(Tip, Settings.Node.Id, version) is { } node
         ? $"Node {node} runs an older version of the broker, which does not know this setting, or has not connected yet: upgrade all nodes first, and try again."
         : null;
 
-    private NodeId? WhoHasNoTransactions() => leadership.Peers.WhoReadsLess(Tip, Settings.Node.Id, MetadataState.TransactionsSince);
+    private NodeId? FindNodeWithoutTransactions() => leadership.Peers.FindOlderNode(Tip, Settings.Node.Id, MetadataState.TransactionsSince);
 
     /// <summary>Allocates the next id from the reserved block. Ids left over when this leader's term ends are never used.</summary>
     public void ReserveProducerId(ReserveProducerId command, CommandSender sender)
     {
         _waitingForProducerIds.Enqueue((sender, command.Id));
-        HandOutProducerIds();
+        AllocateProducerIds();
     }
 
     /// <summary>Discards the reserved IDs, which restored records may have.</summary>
@@ -313,8 +313,8 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             ?? WrongDelivery(command.Name, command.Configs.Clear(), command.Configs)
             ?? (command.IsInternal ? null : StoreRules.WhyNotUse(Settings, Tip, Tip.TopicDefaults.SetItems(command.Configs)));
         return wrongConfig is not null ? (ControllerError.InvalidConfig, $"Topic {command.Name}: {wrongConfig}")
-            : WhyNotYet(Since(command.Configs)) is { } reason ? (ControllerError.NotAvailable, reason)
-            : command.Name == TopicNames.TransactionState && WhoHasNoTransactions() is { } node
+            : UpgradeProblem(Since(command.Configs)) is { } reason ? (ControllerError.NotAvailable, reason)
+            : command.Name == TopicNames.TransactionState && FindNodeWithoutTransactions() is { } node
                 ? (ControllerError.NotAvailable, $"Node {node} runs an older version of the broker, which has no transactions, or has not connected yet: upgrade all nodes first.")
             : null;
     }
@@ -352,7 +352,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
     private int[][]? Place(ImmutableArray<ImmutableArray<NodeId>> assignment, int partitions, int factor, TopicImage? existing)
     {
         var chosen = assignment.Length > 0 ? assignment
-            : Placement.Assign(Tip, partitions, factor, existing?.Partitions, leadership.IsHeard, Totals);
+            : Placement.Assign(Tip, partitions, factor, existing?.Partitions, leadership.IsResponsive, Totals);
         return chosen is { } replicas ? [.. replicas.Select(nodes => nodes.Select(node => node.Value).ToArray())] : null;
     }
 
@@ -363,22 +363,22 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             topic.Id, first + i, replicas[0].Value, [.. replicas.Select(replica => replica.Value)]))])];
 
     /// <param name="changed">The topic after the change.</param>
-    /// <param name="tell">Called when it is committed.</param>
-    private void Propose(IReadOnlyList<IMetadataEvent> changes, TopicImage changed, CommandSender sender, RequestId id, Action? tell = null) =>
+    /// <param name="onCommitted">Called when it is committed.</param>
+    private void Propose(IReadOnlyList<IMetadataEvent> changes, TopicImage changed, CommandSender sender, RequestId id, Action? onCommitted = null) =>
         leadership.Propose(changes, isCommitted =>
         {
             if (isCommitted)
             {
-                tell?.Invoke();
+                onCommitted?.Invoke();
                 leadership.Reply(sender, new TopicReady(id, changed));
             }
             else
             {
-                NotKnown(sender, id, changed.Name);
+                ReplyOutcomeUnknown(sender, id, changed.Name);
             }
         });
 
-    private void HandOutProducerIds()
+    private void AllocateProducerIds()
     {
         while (_nextProducerId < _producerIdsEnd && _waitingForProducerIds.TryDequeue(out var waiting))
         {
@@ -398,7 +398,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
             if (isCommitted)
             {
                 (_nextProducerId, _producerIdsEnd) = (first, first + ProducerIdsPerReservation);
-                HandOutProducerIds();
+                AllocateProducerIds();
             }
             else
             {
@@ -415,7 +415,7 @@ internal sealed class TopicCommands(IMetadataLeader leadership)
         }
     }
 
-    private void NotKnown(CommandSender sender, RequestId id, string topic) =>
+    private void ReplyOutcomeUnknown(CommandSender sender, RequestId id, string topic) =>
         Refuse(sender, id, ControllerError.NotAvailable, $"Topic {topic}: the metadata leader has changed; check whether the change was made.");
 
     private void Refuse(CommandSender sender, RequestId id, ControllerError error, string message) =>

@@ -15,16 +15,16 @@ internal sealed class InSyncReports(NodeId node)
     public const int PartitionsMax = 5000;
 
     /// <summary>Kept as long as the leader's term lasts: an earlier report may still be on its way, and reach the image last.</summary>
-    private readonly Dictionary<(Guid Topic, int Partition), FollowersLag> _told = [];
+    private readonly Dictionary<(Guid Topic, int Partition), FollowersLag> _reports = [];
 
     /// <summary>The image in which the last scan found no difference.</summary>
     private ClusterImage? _agreed;
     private (LaggingReplicas Last, long IsrResetCount)? _outstanding;
 
     /// <summary>The partitions that a scan goes through.</summary>
-    public int Count => _told.Count;
+    public int Count => _reports.Count;
 
-    public void Add(FollowersLag lag) => (_told[(lag.TopicId, lag.Partition.Partition)], _agreed) = (lag, null);
+    public void Add(FollowersLag lag) => (_reports[(lag.TopicId, lag.Partition.Partition)], _agreed) = (lag, null);
 
     /// <summary>Whether the last report has been committed or has become invalid, so that the next one need not wait.</summary>
     public bool IsNextDue(ClusterImage image) => _outstanding is not var (last, resets) || resets != image.IsrResetCount
@@ -34,7 +34,7 @@ internal sealed class InSyncReports(NodeId node)
     /// <summary>Retracts the report that a partition has no leader: a replica that opens late leads in the epoch that was reported.</summary>
     public void OnElected(LeaderElected elected)
     {
-        if (_told.TryGetValue((elected.TopicId, elected.Partition.Partition), out var lag) && lag.OutOfSync.Contains(node))
+        if (_reports.TryGetValue((elected.TopicId, elected.Partition.Partition), out var lag) && lag.OutOfSync.Contains(node))
         {
             Add(lag with { Epoch = elected.Epoch, OutOfSync = [] });
         }
@@ -42,20 +42,20 @@ internal sealed class InSyncReports(NodeId node)
 
     /// <summary>The ISR changes that the image lacks; null if none.</summary>
     /// <param name="sessions">This node's current sessions.</param>
-    public InSyncChanged? Take(ClusterImage image, PeersSeen sessions)
+    public InSyncChanged? Take(ClusterImage image, PeerLiveness sessions)
     {
         if (ReferenceEquals(image, _agreed))
         {
             return null;
         }
 
-        List<LaggingReplicas> news = [];
-        foreach (var (key, lag) in _told)
+        List<LaggingReplicas> changes = [];
+        foreach (var (key, lag) in _reports)
         {
             var partition = image.Topic(key.Topic)?.Partition(key.Partition);
             if (partition is null || !partition.IsWith(node) || partition.Epoch > lag.Epoch)
             {
-                _told.Remove(key);    // it is gone, or has a later leader
+                _reports.Remove(key);    // it is gone, or has a later leader
             }
             else if (partition.Epoch < lag.Epoch || partition.Leader != node)
             {
@@ -63,16 +63,16 @@ internal sealed class InSyncReports(NodeId node)
             }
             else if (lag.Correction(image, partition, sessions) is { } outOfSync)
             {
-                news.Add(new LaggingReplicas(key.Topic, key.Partition, lag.Epoch.Value, [.. outOfSync.Select(replica => replica.Value)]));
-                if (news.Count == PartitionsMax)
+                changes.Add(new LaggingReplicas(key.Topic, key.Partition, lag.Epoch.Value, [.. outOfSync.Select(replica => replica.Value)]));
+                if (changes.Count == PartitionsMax)
                 {
                     break;
                 }
             }
         }
 
-        _agreed = news.Count == 0 ? image : null;
-        _outstanding = news.Count == 0 ? null : (news[^1], image.IsrResetCount);
-        return news.Count == 0 ? null : new InSyncChanged([.. news]);
+        _agreed = changes.Count == 0 ? image : null;
+        _outstanding = changes.Count == 0 ? null : (changes[^1], image.IsrResetCount);
+        return changes.Count == 0 ? null : new InSyncChanged([.. changes]);
     }
 }

@@ -42,10 +42,10 @@ internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> a
             return;    // from the node's previous process
         }
 
-        var news = elected.Topics.Where(led => Image.Topic(led.TopicId) is { } topic && IsNews(elected.Node, topic, led)).ToArray();
-        if (news.Length > 0)
+        var changes = elected.Topics.Where(led => Image.Topic(led.TopicId) is { } topic && IsChange(elected.Node, topic, led)).ToArray();
+        if (changes.Length > 0)
         {
-            leadership.Propose([elected with { Topics = news }]);
+            leadership.Propose([elected with { Topics = changes }]);
         }
     }
 
@@ -56,8 +56,8 @@ internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> a
             return;    // the sender reports again when it has seen the reset
         }
 
-        var knowsLeaderless = leadership.Peers.WhoReadsLess(Image, leadership.Settings.Node.Id, MetadataState.LostLeadershipsSince) is null;
-        List<LaggingReplicas> news = [];
+        var knowsLeaderless = leadership.Peers.FindOlderNode(Image, leadership.Settings.Node.Id, MetadataState.LostLeadershipsSince) is null;
+        List<LaggingReplicas> changes = [];
         foreach (var lagging in report.Change.Partitions)
         {
             if (Image.Topic(lagging.TopicId)?.Partition(lagging.Partition) is not { } partition || lagging.Epoch < partition.Epoch.Value
@@ -70,13 +70,13 @@ internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> a
             int[] nodes = [.. lagging.Nodes.Union(partition.Emptied.Where(node => awaitsVote(node)).Select(node => node.Value))];
             if (!(partition.OutOfSync ?? []).Select(node => node.Value).ToHashSet().SetEquals(nodes))
             {
-                news.Add(lagging with { Nodes = nodes });
+                changes.Add(lagging with { Nodes = nodes });
             }
         }
 
-        if (news.Count > 0)
+        if (changes.Count > 0)
         {
-            leadership.Propose([new InSyncChanged([.. news])]);
+            leadership.Propose([new InSyncChanged([.. changes])]);
         }
     }
 
@@ -85,19 +85,19 @@ internal sealed class IsrManager(IMetadataLeader leadership, Predicate<NodeId> a
     /// <summary>Writes one record for all emptied replicas: a node that has lost a directory reports thousands.</summary>
     public void OnTick()
     {
-        EmptiedReplica[] news = [.. _emptied.Where(IsNews).Select(report => report.Replica).Take(InSyncReports.PartitionsMax)];
+        EmptiedReplica[] changes = [.. _emptied.Where(IsChange).Select(report => report.Replica).Take(InSyncReports.PartitionsMax)];
         _emptied.Clear();
-        if (news.Length > 0)
+        if (changes.Length > 0)
         {
-            leadership.Propose([new ReplicasEmptied(news)]);
+            leadership.Propose([new ReplicasEmptied(changes)]);
         }
     }
 
-    private static bool IsNews(int node, TopicImage topic, LedTopic led) => led.Partitions.Zip(led.Epochs).Any(each =>
+    private static bool IsChange(int node, TopicImage topic, LedTopic led) => led.Partitions.Zip(led.Epochs).Any(each =>
         topic.Partition(each.First) is { } partition && partition.IsWith(new NodeId(node))
         && (each.Second > partition.Epoch.Value || (each.Second == partition.Epoch.Value && partition.Leader.Value != node)));
 
-    private bool IsNews(ReportReplicaEmptied report) =>
+    private bool IsChange(ReportReplicaEmptied report) =>
         Image.Topic(report.Replica.TopicId)?.Partition(report.Replica.Partition) is { } partition
         && partition.Epoch.Value == report.Epoch && !partition.Emptied.Contains(new NodeId(report.Replica.Node));
 }

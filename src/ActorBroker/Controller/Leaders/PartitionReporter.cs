@@ -54,7 +54,7 @@ internal sealed class PartitionReporter(ControllerContext context, LeaderTracker
     }
 
     public void OnReassigned(GroupChanged done) =>
-        leader.Send(new ReportMoveReady(new MoveFinished(done.TopicId, done.Partition, done.Move, done.Epoch, context.Id.Value)));
+        leader.Send(new ReportReassignmentReady(new MoveFinished(done.TopicId, done.Partition, done.Move, done.Epoch, context.Id.Value)));
 
     public void Applied(ClusterImage image) => _elections.Applied(image);
 

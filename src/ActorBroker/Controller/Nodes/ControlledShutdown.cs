@@ -28,7 +28,7 @@ internal sealed class ControlledShutdown(ControllerContext context, LeaderTracke
         else if (leader.Local is { } local)
         {
             local.Leave(_request, context.Self);
-            local.HandOver();
+            local.TransferLeadership();
         }
         else
         {

@@ -36,7 +36,7 @@ internal sealed class NodeIdConflicts(IMetadataLeader leadership)
                 "Node {0} at {1} waits until its previous process at {2} is gone", known.Id, request.AkkaAddress, known.AkkaAddress);
         }
 
-        return now - first >= (!known.IsLeaving && leadership.IsHeard(known.Id) ? ProofAfter : WaitMax);
+        return now - first >= (!known.IsLeaving && leadership.IsResponsive(known.Id) ? ProofAfter : WaitMax);
     }
 
     public void OnTick()

@@ -38,7 +38,7 @@ internal sealed class NodeRegistration(
                 + "If they or their data are lost for good, see `actorbroker-node force-new-quorum --help`");
         }
 
-        if (replica.Log is null && _admission.MayFound)
+        if (replica.Log is null && _admission.MayBootstrap)
         {
             Bootstrap();
         }
@@ -102,11 +102,11 @@ internal sealed class NodeRegistration(
         }
         else
         {
-            sender.Tell(new AskElsewhere(replica.Log is not null), context.Self);
+            sender.Tell(new RegistrationRedirected(replica.Log is not null), context.Self);
         }
     }
 
-    public void OnNotLeader(AskElsewhere response, Address from) => _admission.Answered(from, response.HasMetadata);
+    public void OnNotLeader(RegistrationRedirected response, Address from) => _admission.Responded(from, response.HasMetadata);
 
     public void OnAccepted(NodeAccepted accepted, Address from)
     {

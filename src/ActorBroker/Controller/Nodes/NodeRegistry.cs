@@ -18,7 +18,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     private readonly NodeIdConflicts _conflicts = new(leadership);
 
     /// <summary>A shutdown request expires if the node does not repeat it within this time.</summary>
-    private static readonly TimeSpan LeavingForgottenAfter = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LeaveRequestTimeout = TimeSpan.FromSeconds(10);
 
     public void Register(RegisterNode command, IActorRef client)
     {
@@ -53,7 +53,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         }
 
         var isSameFolder = known is not null && known.FolderId == command.FolderId;
-        var incarnation = known is null ? IncarnationOfStranger(command) : isSameFolder ? known.Incarnation : known.Incarnation + 1;
+        var incarnation = known is null ? IncarnationOfUnknownNode(command) : isSameFolder ? known.Incarnation : known.Incarnation + 1;
         if (known is not null && !isSameFolder)
         {
             leadership.Log.Warning("Node {0} is back with another data folder: data held only in the old one is lost", id);
@@ -170,7 +170,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
 
         if (command.IsGone)
         {
-            Gone(node);
+            OnDeparted(node);
             return;
         }
 
@@ -189,7 +189,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         // Nodes that are shutting down too cannot take over the vote.
         var group = membership().ToMembership().Membership;
         var mustGiveVote = image.Nodes.Values.Any(other => other.Id != id && other.Status == NodeStatus.Online)
-            && group.Voters.Any(voter => voter.Node == command.Node) && VoterKeeper.IsOneVoteTooMany(group, image);
+            && group.Voters.Any(voter => voter.Node == command.Node) && QuorumManager.IsOneVoteTooMany(group, image);
         client.Tell(new LeaveProgress(Held(image, id).Alone, node.IsLeaving && !mustGiveVote));
     }
 
@@ -203,7 +203,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
             var isAlive = leadership.Peers.IsReachable(node) || node.Id == leadership.Settings.Node.Id;
             if (!isAlive && node is { IsOnline: true, IsLeaving: true, IsDrained: true })
             {
-                Gone(node);    // its process can end before its last message is sent
+                OnDeparted(node);    // its process can end before its last message is sent
             }
             else if (!isAlive && node.IsOnline)
             {
@@ -217,7 +217,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
                 leadership.Log.Info("Node {0} at {1} is reachable again", node.Id, node.AkkaAddress);
                 events.Add(new NodeStatusChanged(node.Id.Value, IsAlive: true, node.IsDrained, IsLeaving: false));
             }
-            else if (isAlive && node.IsLeaving && node.IsOnline && IsForgotten(node.Id))
+            else if (isAlive && node.IsLeaving && node.IsOnline && HasLeaveExpired(node.Id))
             {
                 events.Add(new NodeStatusChanged(node.Id.Value, IsAlive: true, node.IsDrained, IsLeaving: false));
             }
@@ -234,9 +234,9 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     {
         var image = leadership.Tip.Image;
         var held = image.Topics.Values.SelectMany(topic => topic.Partitions).Where(partition => partition.Replicas.Contains(node)).ToArray();
-        return (held.Count(partition => partition.Replicas.Count(IsThere) * 2 <= partition.Replicas.Length), held.Length);
+        return (held.Count(partition => partition.Replicas.Count(IsAvailable) * 2 <= partition.Replicas.Length), held.Length);
 
-        bool IsThere(NodeId other) => other != node && image.Nodes.TryGetValue(other, out var found)
+        bool IsAvailable(NodeId other) => other != node && image.Nodes.TryGetValue(other, out var found)
             && (other == leadership.Settings.Node.Id || leadership.Peers.IsReachable(found));
     }
 
@@ -258,17 +258,17 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
         return (alone, shared);
     }
 
-    private bool IsForgotten(NodeId node)
+    private bool HasLeaveExpired(NodeId node)
     {
         if (_leaving.TryAdd(node, leadership.Now))
         {
             return false;    // the previous leader got the request; restart the timeout
         }
 
-        return leadership.Now - _leaving[node] > LeavingForgottenAfter;
+        return leadership.Now - _leaving[node] > LeaveRequestTimeout;
     }
 
-    private void Gone(NodeImage node)
+    private void OnDeparted(NodeImage node)
     {
         _leaving.Remove(node.Id);
         var (alone, shared) = Held(leadership.Tip.Image, node.Id);
@@ -279,7 +279,7 @@ internal sealed class NodeRegistry(IMetadataLeader leadership, Func<StoredMember
     }
 
     /// <summary>The incarnation of a node that is not in the image. With an empty data directory it has lost its Raft state, so it must not reuse an incarnation that is still in the metadata quorum.</summary>
-    private int IncarnationOfStranger(RegisterNode command)
+    private int IncarnationOfUnknownNode(RegisterNode command)
     {
         if (command.ClusterId != Guid.Empty)
         {

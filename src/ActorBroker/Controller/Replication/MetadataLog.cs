@@ -47,7 +47,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
     private readonly int _recordsPerSnapshot;
     private readonly Queue<Action<ReplicatedLog>> _waiting = new();
     private readonly Queue<(long Commit, (RaftRole Role, ReplicaId? Leader)? Change)> _reports = new();
-    private readonly Queue<(IReadOnlyList<IMetadataEvent> Events, Action<bool>? Done)> _asked = new();
+    private readonly Queue<(IReadOnlyList<IMetadataEvent> Events, Action<bool>? Done)> _queuedProposals = new();
     private readonly Queue<(long Offset, Action<bool>? Done)> _proposals = new();
     private readonly Queue<Action<bool>> _refused = new();
     private long _applied;
@@ -55,7 +55,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
     private long _partitionChanges;
     private bool _isActing;
     private bool _isSettling;
-    private bool _isSnapshotWritten;
+    private bool _isWritingSnapshot;
     private MetadataSnapshot? _fetched;
 
     public MetadataLog(
@@ -111,7 +111,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
     public void Propose(IReadOnlyList<IMetadataEvent> events, Action<bool>? done)
     {
         Tip = Tip.Apply(events, Tip.Image.Version);
-        _asked.Enqueue((events, done));
+        _queuedProposals.Enqueue((events, done));
         Do(ProposeNext);
     }
 
@@ -129,7 +129,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
             return;
         }
 
-        if (_isSnapshotWritten)
+        if (_isWritingSnapshot)
         {
             _fetched = snapshot;    // the snapshot being written would overwrite it
             return;
@@ -164,7 +164,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
 
     public void SnapshotNotStored()
     {
-        _isSnapshotWritten = false;
+        _isWritingSnapshot = false;
         if (_fetched is { } fetched)
         {
             _fetched = null;
@@ -177,9 +177,9 @@ internal sealed class MetadataLog : IReplicatedLogHost
     /// <summary>Fails all pending proposals, whose outcome this node will not learn.</summary>
     public void Abandon()
     {
-        while (_asked.TryDequeue(out var asked))
+        while (_queuedProposals.TryDequeue(out var queued))
         {
-            asked.Done?.Invoke(false);
+            queued.Done?.Invoke(false);
         }
 
         while (_proposals.TryDequeue(out var proposal))
@@ -235,7 +235,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
         {
             if (_reports.TryDequeue(out var report))
             {
-                Deal(report.Commit, report.Change);
+                Dispatch(report.Commit, report.Change);
             }
             else if (_refused.TryDequeue(out var refused))
             {
@@ -265,7 +265,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
         _isSettling = false;
     }
 
-    private void Deal(long commit, (RaftRole Role, ReplicaId? Leader)? change)
+    private void Dispatch(long commit, (RaftRole Role, ReplicaId? Leader)? change)
     {
         if (change is { } to)
         {
@@ -281,11 +281,11 @@ internal sealed class MetadataLog : IReplicatedLogHost
     {
         IsLeading = role == RaftRole.Leader;
         // Also from leader to leader: a new term has begun.
-        Action<bool>?[] over = [.. _proposals.Select(proposal => proposal.Done), .. _asked.Select(asked => asked.Done)];
+        Action<bool>?[] abandoned = [.. _proposals.Select(proposal => proposal.Done), .. _queuedProposals.Select(queued => queued.Done)];
         _proposals.Clear();
-        _asked.Clear();
+        _queuedProposals.Clear();
         Tip = IsLeading ? WithProposals() : State;
-        foreach (var done in over)
+        foreach (var done in abandoned)
         {
             done?.Invoke(false);
         }
@@ -295,14 +295,14 @@ internal sealed class MetadataLog : IReplicatedLogHost
 
     private void ProposeNext(ReplicatedLog replica)
     {
-        if (!_asked.TryPeek(out var next))
+        if (!_queuedProposals.TryPeek(out var next))
         {
             return;    // already failed when its term ended
         }
 
         // Dequeue only after the write, so that Abandon fails the proposal if the disk does.
         var offset = IsLeading ? replica.Propose(MetadataRecords.Batch(next.Events, _clock.GetUtcNow().ToUnixTimeMilliseconds())) : -1;
-        _asked.Dequeue();
+        _queuedProposals.Dequeue();
         if (offset >= 0)
         {
             _proposals.Enqueue((offset, next.Done));
@@ -322,7 +322,7 @@ internal sealed class MetadataLog : IReplicatedLogHost
             tip = tip.Apply(events, next);
         }
 
-        return _asked.Aggregate(tip, static (tip, asked) => tip.Apply(asked.Events, tip.Image.Version));
+        return _queuedProposals.Aggregate(tip, static (tip, queued) => tip.Apply(queued.Events, tip.Image.Version));
     }
 
     private static int PartitionsChangedBy(IMetadataEvent change) => change switch
@@ -362,9 +362,9 @@ internal sealed class MetadataLog : IReplicatedLogHost
             proposal.Done?.Invoke(true);
         }
 
-        if (_applied - _replica.Start + (_partitionChanges / PartitionChangesPerRecord) >= _recordsPerSnapshot && !_isSnapshotWritten)
+        if (_applied - _replica.Start + (_partitionChanges / PartitionChangesPerRecord) >= _recordsPerSnapshot && !_isWritingSnapshot)
         {
-            (_isSnapshotWritten, _partitionChanges) = (true, 0);
+            (_isWritingSnapshot, _partitionChanges) = (true, 0);
             _host.WriteSnapshot(new MetadataSnapshot(_applied, [.. _store.Epochs().Where(epoch => epoch.StartOffset < _applied)], State.ToSnapshot()));
         }
     }

@@ -13,13 +13,13 @@ internal sealed class SnapshotFetcher(Action<ReplicaId, FetchSnapshotPart> send,
     public const int PartBytes = ByteSizes.MiB;
     private const int BytesMax = 512 * ByteSizes.MiB;
     private const int TriesMax = 10;
-    private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     private readonly ArrayBufferWriter<byte> _received = new();
     private Guid _clusterId;
     private ReplicaId _leader;
     private long _endOffset = -1;
-    private TimeSpan _asked;
+    private TimeSpan _requestedAt;
     private int _tries;
 
     public bool IsFetching => _endOffset >= 0;
@@ -28,20 +28,20 @@ internal sealed class SnapshotFetcher(Action<ReplicaId, FetchSnapshotPart> send,
     {
         (_clusterId, _leader, _endOffset, _tries) = (clusterId, leader, endOffset, 0);
         _received.ResetWrittenCount();
-        Ask();
+        RequestPart();
     }
 
     /// <summary>Retries a request that got no response.</summary>
     public void OnTick()
     {
-        if (!IsFetching || now() - _asked < AskAgainAfter)
+        if (!IsFetching || now() - _requestedAt < RetryAfter)
         {
             return;
         }
 
         if (_tries++ < TriesMax)
         {
-            Ask();
+            RequestPart();
         }
         else
         {
@@ -66,7 +66,7 @@ internal sealed class SnapshotFetcher(Action<ReplicaId, FetchSnapshotPart> send,
         if (_received.WrittenCount < part.Total)
         {
             _tries = 0;
-            Ask();
+            RequestPart();
         }
         else
         {
@@ -95,9 +95,9 @@ internal sealed class SnapshotFetcher(Action<ReplicaId, FetchSnapshotPart> send,
         done(wanted, snapshot);
     }
 
-    private void Ask()
+    private void RequestPart()
     {
-        _asked = now();
+        _requestedAt = now();
         send(_leader, new FetchSnapshotPart(_clusterId, _endOffset, _received.WrittenCount));
     }
 }

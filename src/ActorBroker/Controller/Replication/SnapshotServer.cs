@@ -10,11 +10,11 @@ internal sealed class SnapshotServer
     private byte[] _bytes = [];
 
     /// <param name="snapshot">The latest snapshot; null if none exists or the requester is from another cluster.</param>
-    public SnapshotPart PartOf(MetadataSnapshot? snapshot, FetchSnapshotPart ask)
+    public SnapshotPart PartOf(MetadataSnapshot? snapshot, FetchSnapshotPart request)
     {
-        if (snapshot is null || snapshot.EndOffset != ask.EndOffset)
+        if (snapshot is null || snapshot.EndOffset != request.EndOffset)
         {
-            return new SnapshotPart(ask.EndOffset, ask.Position, 0);
+            return new SnapshotPart(request.EndOffset, request.Position, 0);
         }
 
         if (!ReferenceEquals(snapshot, _snapshot))
@@ -22,8 +22,8 @@ internal sealed class SnapshotServer
             (_snapshot, _bytes) = (snapshot, snapshot.ToBytes());
         }
 
-        var from = Math.Clamp(ask.Position, 0, _bytes.Length);
+        var from = Math.Clamp(request.Position, 0, _bytes.Length);
         var part = _bytes.AsSpan(from, Math.Min(SnapshotFetcher.PartBytes, _bytes.Length - from)).ToArray();
-        return new SnapshotPart(ask.EndOffset, ask.Position, _bytes.Length) { Bytes = part };
+        return new SnapshotPart(request.EndOffset, request.Position, _bytes.Length) { Bytes = part };
     }
 }

@@ -15,7 +15,7 @@ internal sealed class VoterRacks(Raft.Membership membership, ClusterImage image)
         get
         {
             var racks = image.Nodes.Values.CountBy(node => node.Rack ?? "").ToArray();
-            return racks.Length == RacksMin && racks.Count(rack => rack.Value > 1) == 1 ? RacksMin : VoterKeeper.VotersMax;
+            return racks.Length == RacksMin && racks.Count(rack => rack.Value > 1) == 1 ? RacksMin : QuorumManager.VotersMax;
         }
     }
 
@@ -42,7 +42,7 @@ internal sealed class VoterRacks(Raft.Membership membership, ClusterImage image)
         }
 
         // Three voters grow first: two would survive no failure.
-        return membership.Voters.Length < VoterKeeper.VotersMax
+        return membership.Voters.Length < QuorumManager.VotersMax
             ? new MembershipChange(ChangeKind.Promote, learner)
             : new MembershipChange(ChangeKind.Demote, crowded);
     }

@@ -10,7 +10,7 @@ internal sealed class ClassicMembers(GroupSettings settings)
 {
     public void Join(ConsumerGroup group, JoinGroup command, IActorRef client, ClusterImage image, ITopicView topics, long now)
     {
-        var refusal = Refusal(group, command, image, out var said);
+        var refusal = Refusal(group, command, image, out var parsed);
         if (refusal != GroupError.None)
         {
             group.Outbox.Add((client, JoinedGroup.Refused(command.Id, refusal, command.MemberId)));
@@ -25,9 +25,9 @@ internal sealed class ClassicMembers(GroupSettings settings)
         }
 
         var profile = new MemberProfile(
-            command.InstanceId, said.RackId, command.ClientId, command.ClientHost, said.Subscription, command.RebalanceTimeout, Assignor: null,
+            command.InstanceId, parsed.RackId, command.ClientId, command.ClientHost, parsed.Subscription, command.RebalanceTimeout, Assignor: null,
             new ClassicProfile(command.SessionTimeout, command.Protocols));
-        var member = group.Update(memberId, profile, said.Owned, topics, now);
+        var member = group.Update(memberId, profile, parsed.Owned, topics, now);
         group.Outbox.Add((client, new JoinedGroup(
             command.Id, GroupError.None, member.Epoch, ConsumerSubscription.ProtocolType, command.Protocols[0].Name, LeaderId: "", member.Id, [])));
     }
@@ -55,7 +55,7 @@ internal sealed class ClassicMembers(GroupSettings settings)
         var protocol = member!.Profile.Classic!.Protocols[0];
         group.Outbox.Add((client, new SyncedGroup(
             command.Id, GroupError.None, ConsumerSubscription.ProtocolType, protocol.Name,
-            ClassicBlobs.WriteAssignment(member.Assigned, group.TopicNames, protocol.Metadata))));
+            ClassicProtocolCodec.WriteAssignment(member.Assigned, group.TopicNames, protocol.Metadata))));
     }
 
     /// <summary>A member that has to rejoin must do so within its rebalance timeout.</summary>
@@ -66,10 +66,10 @@ internal sealed class ClassicMembers(GroupSettings settings)
         {
             var member = group.Find(command.MemberId)!;
             group.KeepAlive(member, now);
-            if (group.HasNewsFor(member))
+            if (group.NeedsReconciliation(member))
             {
                 error = GroupError.RebalanceInProgress;
-                member.RevokesUntil = Math.Min(member.RevokesUntil, now + (long)member.Profile.RebalanceTimeout.TotalMilliseconds);
+                member.RevocationDeadline = Math.Min(member.RevocationDeadline, now + (long)member.Profile.RebalanceTimeout.TotalMilliseconds);
             }
         }
 
@@ -92,7 +92,7 @@ internal sealed class ClassicMembers(GroupSettings settings)
         return new GroupDescribed(id, GroupError.None, state.ToString(), ConsumerSubscription.ProtocolType, group.Assignor,
             [.. group.Members.Select(member => new DescribedMember(
                 member.Id, member.Profile.InstanceId, member.Profile.ClientId, member.Profile.ClientHost,
-                ClassicBlobs.WriteSubscription(member, group.TopicNames), ClassicBlobs.WriteAssignment(member.Assigned, group.TopicNames)))]);
+                ClassicProtocolCodec.WriteSubscription(member, group.TopicNames), ClassicProtocolCodec.WriteAssignment(member.Assigned, group.TopicNames)))]);
     }
 
     private static GroupError Leave(ConsumerGroup group, LeavingMember leaving, long now)
@@ -108,32 +108,32 @@ internal sealed class ClassicMembers(GroupSettings settings)
             return GroupError.FencedInstance;
         }
 
-        group.Leave(member, isForAWhile: false, now, $"left{GroupHistory.Saying(leaving.Reason)}");
+        group.Leave(member, isTemporary: false, now, $"left{GroupHistory.FormatReason(leaving.Reason)}");
         return GroupError.None;
     }
 
-    private GroupError Refusal(ConsumerGroup group, JoinGroup join, ClusterImage image, out (Subscription Subscription, PartitionSet Owned, string? RackId) said)
+    private GroupError Refusal(ConsumerGroup group, JoinGroup join, ClusterImage image, out (Subscription Subscription, PartitionSet Owned, string? RackId) parsed)
     {
-        said = default;
+        parsed = default;
         if (join.SessionTimeout < settings.SessionTimeoutMin || join.SessionTimeout > settings.SessionTimeoutMax)
         {
             return GroupError.InvalidSessionTimeout;
         }
 
         if (join.ProtocolType != ConsumerSubscription.ProtocolType || join.Protocols.IsEmpty
-            || ClassicBlobs.ReadSubscription(join.Protocols[0].Metadata, image) is not { } read)
+            || ClassicProtocolCodec.ReadSubscription(join.Protocols[0].Metadata, image) is not { } read)
         {
             return GroupError.InconsistentProtocol;
         }
 
         // The classic members need a common assignor for when the last member of the new protocol leaves.
         var others = group.Members.Where(member => member.Id != join.MemberId).Select(member => member.Profile.Classic).OfType<ClassicProfile>().ToArray();
-        if (!join.Protocols.Any(protocol => others.All(other => other.Knows(protocol.Name))))
+        if (!join.Protocols.Any(protocol => others.All(other => other.Supports(protocol.Name))))
         {
             return GroupError.InconsistentProtocol;
         }
 
-        said = read;
+        parsed = read;
         var known = group.FindStatic(join.InstanceId);
         return known is not null && join.MemberId.Length > 0 && join.MemberId != known.Id ? GroupError.FencedInstance
             : known is null && group.Find(join.MemberId) is null && group.Members.Count >= settings.MembersMax ? GroupError.GroupFull

@@ -5,5 +5,5 @@ namespace ActorBroker.Groups.Consumers;
 /// <summary>The additional metadata of a classic-protocol member of a <see cref="ConsumerGroup"/>.</summary>
 internal sealed record ClassicProfile(TimeSpan SessionTimeout, ImmutableArray<GroupProtocol> Protocols)
 {
-    public bool Knows(string protocol) => Protocols.Any(known => known.Name == protocol);
+    public bool Supports(string protocol) => Protocols.Any(known => known.Name == protocol);
 }

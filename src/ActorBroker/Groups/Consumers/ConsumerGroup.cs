@@ -86,14 +86,14 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
 
         if (Refusal(command) is var (error, message))
         {
-            Outbox.Add((client, ConsumerHeartbeatAnswered.Refused(command.Id, error, message)));
+            Outbox.Add((client, ConsumerHeartbeatResponded.Refused(command.Id, error, message)));
             return;
         }
 
         if (command.Epoch < ConsumerHeartbeat.Join)
         {
-            Leave(Find(command.MemberId)!, command.Epoch == ConsumerHeartbeat.LeaveForAWhile, now);
-            Outbox.Add((client, new ConsumerHeartbeatAnswered(command.Id, GroupError.None, null, command.MemberId, command.Epoch, TimeSpan.Zero, null)));
+            Leave(Find(command.MemberId)!, command.Epoch == ConsumerHeartbeat.LeaveTemporarily, now);
+            Outbox.Add((client, new ConsumerHeartbeatResponded(command.Id, GroupError.None, null, command.MemberId, command.Epoch, TimeSpan.Zero, null)));
             return;
         }
 
@@ -101,17 +101,17 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         var subscribed = known?.Profile.Subscription;
         var member = Update(command.MemberId, ProfileOf(command, known?.Profile), command.Owned, topics, now);
         PartitionSet? assigned = null;
-        if (command.IsFull || member.MustHear)
+        if (command.IsFull || member.MustSendAssignment)
         {
             assigned = member.Assigned;
-            member.MustHear = false;
+            member.MustSendAssignment = false;
         }
 
         var interval = command.MayTimeOutAtInterval
             ? Timing.HeartbeatIntervalMax
             : Timing.HeartbeatInterval(_members.Count, isBusy: !member.HasReached(Epoch));
         var revokes = member.State == MemberState.Unrevoked && !member.Profile.Subscription.Equals(subscribed);
-        Outbox.Add((client, new ConsumerHeartbeatAnswered(command.Id, GroupError.None, null, member.Id, member.Epoch, interval, assigned)
+        Outbox.Add((client, new ConsumerHeartbeatResponded(command.Id, GroupError.None, null, member.Id, member.Epoch, interval, assigned)
         {
             RevokesForSubscription = revokes,
         }));
@@ -132,12 +132,12 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         {
             var before = member.Profile;
             var isSame = !ReferenceEquals(before, MemberProfile.Unknown) && before.Subscription.Equals(profile.Subscription) && before.Assignor == profile.Assignor;
-            Describe(member, profile);
+            SetProfile(member, profile);
             Unsaved.Add(GroupRecord.Member, member.Id);
             if (!isSame)
             {
-                Raise();
-                TellProfile(member, isNew: ReferenceEquals(before, MemberProfile.Unknown));
+                BumpEpoch();
+                RecordProfileChange(member, isNew: ReferenceEquals(before, MemberProfile.Unknown));
             }
         }
 
@@ -150,7 +150,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
 
         KeepAlive(member, now);
         Reconcile(member, owned, now);
-        member.RevokesUntil = member.State == MemberState.Unrevoked ? member.RevokesUntil : long.MaxValue;
+        member.RevocationDeadline = member.State == MemberState.Unrevoked ? member.RevocationDeadline : long.MaxValue;
         return member;
     }
 
@@ -158,7 +158,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     public void KeepAlive(ConsumerMember member, long now)
     {
         member.ExpiresAt = now + (long)SessionOf(member).TotalMilliseconds;
-        member.LostUntil = long.MaxValue;
+        member.ReconnectDeadline = long.MaxValue;
     }
 
     /// <summary>Validates an offset commit. Only members may commit while the group has any.</summary>
@@ -173,7 +173,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     public GroupError CheckFetch(FetchOffsets fetch) => fetch is { MemberId: "", MemberEpoch: < 0 } ? GroupError.None : CheckEpoch(fetch.MemberId, fetch.MemberEpoch);
 
     /// <summary>Whether a member has a new epoch to reach, or partitions to revoke or receive.</summary>
-    public bool HasNewsFor(ConsumerMember member) =>
+    public bool NeedsReconciliation(ConsumerMember member) =>
         member.Epoch < Epoch || member.State == MemberState.Unrevoked
         || (member.State == MemberState.Unreleased && member.Target.Without(member.Assigned).Any(partition => _holders.IsFree(partition, member.Id)));
 
@@ -186,10 +186,10 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }
 
         var resolved = _subscriptions.Resolve(topics);
-        if (!ShapesOf(resolved).SequenceEqual(Topics) || _subscriptions.HaveOtherRights(resolved))
+        if (!ShapesOf(resolved).SequenceEqual(Topics) || _subscriptions.HaveAuthorizedTopicsChanged(resolved))
         {
-            History?.Because(ChangeOfTopics(ShapesOf(resolved)));
-            Raise();
+            History?.AddCause(ChangeOfTopics(ShapesOf(resolved)));
+            BumpEpoch();
             if (Timing.AssignmentInterval == TimeSpan.Zero)
             {
                 Assign(topics);    // otherwise a heartbeat does, when the interval is over
@@ -203,7 +203,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         List<ConsumerMember>? dead = null;
         foreach (var member in _members.Values)
         {
-            if (member.ExpiresAt <= now || member.RevokesUntil <= now || member.LostUntil <= now)
+            if (member.ExpiresAt <= now || member.RevocationDeadline <= now || member.ReconnectDeadline <= now)
             {
                 (dead ??= []).Add(member);
             }
@@ -213,25 +213,25 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         {
             if (member.ExpiresAt <= now)
             {
-                History?.FellSilent(member.Name, SessionOf(member) + TimeSpan.FromMilliseconds(now - member.ExpiresAt), HeldBy(member));
+                History?.SessionExpired(member.Name, SessionOf(member) + TimeSpan.FromMilliseconds(now - member.ExpiresAt), HeldBy(member));
                 Remove(member);
             }
-            else if (member.RevokesUntil <= now)
+            else if (member.RevocationDeadline <= now)
             {
-                Leave(member, isForAWhile: false, now, $"did not revoke partitions within {EventTrail.Seconds(member.Profile.RebalanceTimeout)} (max.poll.interval.ms)");
+                Leave(member, isTemporary: false, now, $"did not revoke partitions within {EventRecorder.Seconds(member.Profile.RebalanceTimeout)} (max.poll.interval.ms)");
             }
             else
             {
-                Leave(member, isForAWhile: true, now, $"lost its connection from {member.Name.Address}, and did not come back at once");
+                Leave(member, isTemporary: true, now, $"lost its connection from {member.Name.Address}, and did not come back at once");
             }
         }
     }
 
-    /// <param name="isForAWhile">A static member keeps its partitions until its session expires.</param>
+    /// <param name="isTemporary">A static member keeps its partitions until its session expires.</param>
     /// <param name="how">The reason, for the history.</param>
-    public void Leave(ConsumerMember member, bool isForAWhile, long now, string how = "left")
+    public void Leave(ConsumerMember member, bool isTemporary, long now, string how = "left")
     {
-        if (!isForAWhile || member.Profile.InstanceId is null)
+        if (!isTemporary || member.Profile.InstanceId is null)
         {
             History?.Left(member.Name, how, HeldBy(member));
             Remove(member);
@@ -244,7 +244,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         member.PreviousEpoch = ConsumerMember.AwayEpoch;
         member.Epoch = ConsumerMember.AwayEpoch;
         member.State = MemberState.Stable;
-        member.RevokesUntil = long.MaxValue;
+        member.RevocationDeadline = long.MaxValue;
         Unsaved.Add(GroupRecord.Assigned, member.Id);
     }
 
@@ -254,7 +254,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         Unsaved.Add(changes);
         foreach (var member in _members.Values)
         {
-            member.MustHear = true;
+            member.MustSendAssignment = true;
         }
     }
 
@@ -289,7 +289,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     /// <summary>Finds or adds a member during replay. Its records may come in any order, before <see cref="Resume"/>.</summary>
     public ConsumerMember RestoreMember(string memberId) => Find(memberId) ?? Add(memberId);
 
-    public void RestoreProfile(string memberId, MemberProfile profile) => Describe(RestoreMember(memberId), profile);
+    public void RestoreProfile(string memberId, MemberProfile profile) => SetProfile(RestoreMember(memberId), profile);
 
     /// <summary>Applies a member's tombstone.</summary>
     public void Forget(string memberId)
@@ -314,10 +314,10 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
             KeepAlive(member, now);
             if (member.Profile.EndsWithConnection)
             {
-                member.LostUntil = member.IsAway ? long.MaxValue : now + (2 * (long)Timing.HeartbeatIntervalMax.TotalMilliseconds);
+                member.ReconnectDeadline = member.IsAway ? long.MaxValue : now + (2 * (long)Timing.HeartbeatIntervalMax.TotalMilliseconds);
             }
 
-            member.RevokesUntil = member is { State: MemberState.Unrevoked, IsAway: false } ? now + (long)member.Profile.RebalanceTimeout.TotalMilliseconds : long.MaxValue;
+            member.RevocationDeadline = member is { State: MemberState.Unrevoked, IsAway: false } ? now + (long)member.Profile.RebalanceTimeout.TotalMilliseconds : long.MaxValue;
         }
     }
 
@@ -399,7 +399,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         var member = Add(memberId);
         var (profile, assigned, target) = (former.Profile, former.Assigned, former.Target);
         Release(former);
-        Describe(member, profile);
+        SetProfile(member, profile);
         member.Target = target;
         Hold(member, assigned, PartitionSet.Empty);
         Unsaved.Add(GroupRecord.Member, member.Id);
@@ -408,7 +408,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         return member;
     }
 
-    private void Describe(ConsumerMember member, MemberProfile profile)
+    private void SetProfile(ConsumerMember member, MemberProfile profile)
     {
         _subscriptions.Remove(member.Profile.Subscription);
         _subscriptions.Add(profile.Subscription);
@@ -422,10 +422,10 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     private void Remove(ConsumerMember member)
     {
         Release(member);
-        Raise();
+        BumpEpoch();
         if (_members.Count == 0)
         {
-            History?.Settled();
+            History?.ClearCauses();
         }
     }
 
@@ -448,7 +448,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }
     }
 
-    private void Raise()
+    private void BumpEpoch()
     {
         Epoch++;
         Unsaved.Add(GroupRecord.Epoch);
@@ -458,7 +458,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
     private void Assign(ITopicView topics)
     {
         var resolved = _subscriptions.Resolve(topics);
-        _subscriptions.Shared(resolved);
+        _subscriptions.MarkAssigned(resolved);
         var shapes = ShapesOf(resolved);
         if (!shapes.SequenceEqual(Topics))
         {
@@ -468,10 +468,10 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
 
         History?.Rebalancing();
         var cause = History?.Cause;
-        History?.Settled();
+        History?.ClearCauses();
         ConsumerMember[] members = [.. _members.Values];
         var targets = PartitionAssignors.Find(Assignor)!.Assign(
-            [.. members.Select(member => new Claimant(member.Id, member.Profile.InstanceId, resolved[member.Profile.Subscription], member.Target))]);
+            [.. members.Select(member => new AssignmentCandidate(member.Id, member.Profile.InstanceId, resolved[member.Profile.Subscription], member.Target))]);
         foreach (var (member, target) in members.Zip(targets))
         {
             if (!member.Target.Equals(target))
@@ -483,7 +483,7 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
             // An absent static member is not consuming, so partitions outside its target are released at once.
             if (member.IsAway && !member.Assigned.IsWithin(target))
             {
-                TellReassigned(member, member.Assigned.And(target));
+                RecordReassignment(member, member.Assigned.And(target));
                 Hold(member, member.Assigned.And(target), PartitionSet.Empty);
                 Unsaved.Add(GroupRecord.Assigned, member.Id);
             }
@@ -510,19 +510,19 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         var revoking = member.Assigned.Without(kept);
         if (revoking.Count > 0 && OwnsAnyOf(revoking))
         {
-            Move(member, epoch, MemberState.Unrevoked, kept, revoking);
-            member.RevokesUntil = now + (long)member.Profile.RebalanceTimeout.TotalMilliseconds;
+            Transition(member, epoch, MemberState.Unrevoked, kept, revoking);
+            member.RevocationDeadline = now + (long)member.Profile.RebalanceTimeout.TotalMilliseconds;
             return;
         }
 
         var missing = member.Target.Without(kept);
         var free = missing.Where(partition => _holders.IsFree(partition, member.Id));
-        Move(member, TargetEpoch, free.Count == missing.Count ? MemberState.Stable : MemberState.Unreleased, kept.With(free), PartitionSet.Empty);
+        Transition(member, TargetEpoch, free.Count == missing.Count ? MemberState.Stable : MemberState.Unreleased, kept.With(free), PartitionSet.Empty);
 
         bool OwnsAnyOf(PartitionSet partitions) => owned is null || owned.Overlaps(partitions);
     }
 
-    private void Move(ConsumerMember member, int epoch, MemberState state, PartitionSet assigned, PartitionSet revoking)
+    private void Transition(ConsumerMember member, int epoch, MemberState state, PartitionSet assigned, PartitionSet revoking)
     {
         if (member.Epoch == epoch && member.State == state && member.Assigned.Equals(assigned) && member.Revoking.Equals(revoking))
         {
@@ -535,16 +535,16 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
             member.Epoch = epoch;
         }
 
-        member.MustHear |= !member.Assigned.Equals(assigned);
+        member.MustSendAssignment |= !member.Assigned.Equals(assigned);
         member.State = state;
-        TellReassigned(member, assigned);
+        RecordReassignment(member, assigned);
         Hold(member, assigned, revoking);
         Unsaved.Add(GroupRecord.Assigned, member.Id);
     }
 
     private TimeSpan SessionOf(ConsumerMember member) => member.Profile.Classic?.SessionTimeout ?? Timing.SessionTimeout;
 
-    private void TellProfile(ConsumerMember member, bool isNew)
+    private void RecordProfileChange(ConsumerMember member, bool isNew)
     {
         if (isNew)
         {
@@ -552,11 +552,11 @@ internal sealed class ConsumerGroup(string id, GroupSettings settings)
         }
         else
         {
-            History?.Because($"{member.Name} changed its subscription");
+            History?.AddCause($"{member.Name} changed its subscription");
         }
     }
 
-    private void TellReassigned(ConsumerMember member, PartitionSet assigned)
+    private void RecordReassignment(ConsumerMember member, PartitionSet assigned)
     {
         if (!member.Assigned.Equals(assigned))
         {

@@ -4,7 +4,7 @@ using ActorBroker.Security.Access;
 
 namespace ActorBroker.Groups.Consumers;
 
-/// <summary>Command: a ConsumerGroupHeartbeat (KIP-848). The reply is <see cref="ConsumerHeartbeatAnswered"/>.</summary>
+/// <summary>Command: a ConsumerGroupHeartbeat (KIP-848). The reply is <see cref="ConsumerHeartbeatResponded"/>.</summary>
 /// <param name="MemberId">Empty if the coordinator is to generate one.</param>
 /// <param name="Epoch">The member epoch; 0 to join, −1 to leave, −2 for a static member to leave temporarily.</param>
 /// <param name="RebalanceTimeout">Null, here and below, means unchanged.</param>
@@ -29,14 +29,14 @@ internal sealed record ConsumerHeartbeat(
     public bool EndsWithConnection { get; init; }
 
     /// <inheritdoc cref="Subscription.Reader"/>
-    public BoundClient? Reader { get; init; }
+    public AclSubject? Reader { get; init; }
 
     /// <summary>The client may use the heartbeat interval as the timeout of its next heartbeat, as librdkafka does.</summary>
     public bool MayTimeOutAtInterval { get; init; }
 
     public const int Join = 0;
     public const int Leave = -1;
-    public const int LeaveForAWhile = ConsumerMember.AwayEpoch;
+    public const int LeaveTemporarily = ConsumerMember.AwayEpoch;
 
     /// <summary>Whether this is a full heartbeat, whose response must include the assignment.</summary>
     public bool IsFull => Epoch == Join || (RebalanceTimeout is not null && (Topics is not null || Pattern is not null) && Owned is not null);
@@ -46,13 +46,13 @@ internal sealed record ConsumerHeartbeat(
 /// <param name="Message">The error message, or null.</param>
 /// <param name="Interval">The time until the next heartbeat.</param>
 /// <param name="Assigned">The member's assignment; null if unchanged.</param>
-internal sealed record ConsumerHeartbeatAnswered(
+internal sealed record ConsumerHeartbeatResponded(
     RequestId Id, GroupError Error, string? Message, string MemberId, int Epoch, TimeSpan Interval, PartitionSet? Assigned) : IReply
 {
     /// <summary>The member has to revoke partitions, and changed its subscription with this heartbeat.</summary>
     public bool RevokesForSubscription { get; init; }
 
-    public static ConsumerHeartbeatAnswered Refused(RequestId id, GroupError error, string message) => new(id, error, message, "", 0, TimeSpan.Zero, null);
+    public static ConsumerHeartbeatResponded Refused(RequestId id, GroupError error, string message) => new(id, error, message, "", 0, TimeSpan.Zero, null);
 }
 
 /// <summary>Command: describe a group of the new protocol. The reply is <see cref="ConsumerGroupDescribed"/>.</summary>

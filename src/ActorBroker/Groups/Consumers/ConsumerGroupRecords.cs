@@ -211,7 +211,7 @@ internal static class ConsumerGroupRecords
         value.RackId,
         value.ClientId,
         value.ClientHost,
-        Subscription.To(value.SubscribedTopicNames, value.SubscribedTopicRegex, value.ReaderPrincipal.Length > 0 ? new BoundClient(value.ReaderPrincipal, value.ReaderHost) : null),
+        Subscription.To(value.SubscribedTopicNames, value.SubscribedTopicRegex, value.ReaderPrincipal.Length > 0 ? new AclSubject(value.ReaderPrincipal, value.ReaderHost) : null),
         TimeSpan.FromMilliseconds(value.RebalanceTimeoutMs),
         value.ServerAssignor,
         value.ClassicMemberMetadata is not { } classic ? null : new ClassicProfile(

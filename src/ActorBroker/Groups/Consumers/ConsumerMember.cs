@@ -62,16 +62,16 @@ internal sealed class ConsumerMember(string id)
     public PartitionSet Target { get; set; } = PartitionSet.Empty;
 
     /// <summary>The next response must include the assignment.</summary>
-    public bool MustHear { get; set; }
+    public bool MustSendAssignment { get; set; }
 
     /// <summary>The session deadline, in monotonic milliseconds.</summary>
     public long ExpiresAt { get; set; }
 
     /// <summary>The deadline for reconnecting after a closed connection.</summary>
-    public long LostUntil { get; set; } = long.MaxValue;
+    public long ReconnectDeadline { get; set; } = long.MaxValue;
 
     /// <summary>The deadline for revoking partitions.</summary>
-    public long RevokesUntil { get; set; } = long.MaxValue;
+    public long RevocationDeadline { get; set; } = long.MaxValue;
 
     /// <summary>The cause of the target assignment, for the history; null if unknown.</summary>
     public string? TargetCause { get; set; }

@@ -18,14 +18,14 @@ internal static class GroupConversion
         group.Restore(epoch: classic.Generation, targetEpoch: classic.Generation);
         foreach (var member in classic.Members)
         {
-            if (ClassicBlobs.ReadSubscription(member.Protocols[0].Metadata, image) is not { } said
-                || ClassicBlobs.ReadAssignment(member.Assignment, image) is not { } assigned)
+            if (ClassicProtocolCodec.ReadSubscription(member.Protocols[0].Metadata, image) is not { } parsed
+                || ClassicProtocolCodec.ReadAssignment(member.Assignment, image) is not { } assigned)
             {
                 return null;
             }
 
             group.RestoreProfile(member.Id, new MemberProfile(
-                member.InstanceId, said.RackId, member.ClientId, member.ClientHost, said.Subscription, member.RebalanceTimeout, Assignor: null,
+                member.InstanceId, parsed.RackId, member.ClientId, member.ClientHost, parsed.Subscription, member.RebalanceTimeout, Assignor: null,
                 new ClassicProfile(member.SessionTimeout, member.Protocols)));
             var restored = group.RestoreMember(member.Id);
             (restored.Epoch, restored.Assigned, restored.Target) = (classic.Generation, assigned, assigned);
@@ -41,7 +41,7 @@ internal static class GroupConversion
     public static void ToClassic(ConsumerGroup group, Group classic, long now)
     {
         var members = group.Members.Select(member => (Member: member, Classic: member.Profile.Classic!)).ToArray();
-        var common = members.Length == 0 ? null : members[0].Classic.Protocols.First(protocol => members.All(member => member.Classic.Knows(protocol.Name))).Name;
+        var common = members.Length == 0 ? null : members[0].Classic.Protocols.First(protocol => members.All(member => member.Classic.Supports(protocol.Name))).Name;
 
         // A member with an older epoch has to rejoin.
         var generation = members.Length == 0 ? group.Epoch : members.Max(member => member.Member.Epoch);
@@ -49,11 +49,11 @@ internal static class GroupConversion
             new JoinGroup(
                 default, group.Id, each.Member.Id, each.Member.Profile.InstanceId, each.Member.Profile.ClientId, each.Member.Profile.ClientHost,
                 ConsumerSubscription.ProtocolType, each.Classic.Protocols, each.Classic.SessionTimeout, each.Member.Profile.RebalanceTimeout, MustKnowMemberId: false),
-            ClassicBlobs.WriteAssignment(each.Member.Assigned, group.TopicNames, each.Classic.Protocols[0].Metadata))), group.EmptySince);
+            ClassicProtocolCodec.WriteAssignment(each.Member.Assigned, group.TopicNames, each.Classic.Protocols[0].Metadata))), group.EmptySince);
         if (members.Length > 0)
         {
             classic.Resume(now);
-            classic.History?.Because("its last member of the new protocol left, so it was converted to a classic group");
+            classic.History?.AddCause("its last member of the new protocol left, so it was converted to a classic group");
             classic.Rebalance(now);
         }
     }

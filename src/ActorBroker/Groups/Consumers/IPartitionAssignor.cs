@@ -5,10 +5,10 @@ namespace ActorBroker.Groups.Consumers;
 /// <summary>A member as input to an assignor.</summary>
 /// <param name="Topics">Its subscribed topics, sorted by name.</param>
 /// <param name="Before">Its previous target assignment.</param>
-internal sealed record Claimant(string Id, string? InstanceId, ImmutableArray<TopicShape> Topics, PartitionSet Before)
+internal sealed record AssignmentCandidate(string Id, string? InstanceId, ImmutableArray<TopicShape> Topics, PartitionSet Before)
 {
     /// <summary>The sort key, which stays the same when a static member rejoins with a new member ID.</summary>
-    public string Place => InstanceId ?? Id;
+    public string SortKey => InstanceId ?? Id;
 }
 
 /// <summary>A server-side partition assignor.</summary>
@@ -19,7 +19,7 @@ internal interface IPartitionAssignor
     string Name { get; }
 
     /// <returns>The disjoint target assignments, in the order of the members.</returns>
-    PartitionSet[] Assign(IReadOnlyList<Claimant> claimants);
+    PartitionSet[] Assign(IReadOnlyList<AssignmentCandidate> members);
 }
 
 /// <summary>The built-in assignors.</summary>

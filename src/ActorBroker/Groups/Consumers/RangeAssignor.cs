@@ -5,12 +5,12 @@ internal sealed class RangeAssignor : IPartitionAssignor
 {
     public string Name => "range";
 
-    public PartitionSet[] Assign(IReadOnlyList<Claimant> claimants)
+    public PartitionSet[] Assign(IReadOnlyList<AssignmentCandidate> members)
     {
-        var shares = claimants.Select(_ => new List<GroupPartition>()).ToArray();
-        var readers = Enumerable.Range(0, claimants.Count)
-            .OrderBy(at => claimants[at].Place, StringComparer.Ordinal)
-            .SelectMany(at => claimants[at].Topics.Select(topic => (At: at, Topic: topic)))
+        var shares = members.Select(_ => new List<GroupPartition>()).ToArray();
+        var readers = Enumerable.Range(0, members.Count)
+            .OrderBy(at => members[at].SortKey, StringComparer.Ordinal)
+            .SelectMany(at => members[at].Topics.Select(topic => (At: at, Topic: topic)))
             .GroupBy(each => each.Topic, each => each.At);
         foreach (var topic in readers)
         {

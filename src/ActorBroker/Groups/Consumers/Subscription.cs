@@ -11,9 +11,9 @@ internal sealed record Subscription(ImmutableArray<string> Names, string? Patter
     public static readonly Subscription Nothing = new([], null);
 
     /// <summary>Limits the pattern to topics that this client is authorized to read; null for no limit.</summary>
-    public BoundClient? Reader { get; private init; }
+    public AclSubject? Reader { get; private init; }
 
-    public static Subscription To(IEnumerable<string> names, string? pattern = null, BoundClient? reader = null) =>
+    public static Subscription To(IEnumerable<string> names, string? pattern = null, AclSubject? reader = null) =>
         new([.. names.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)], string.IsNullOrEmpty(pattern) ? null : pattern)
         {
             Reader = string.IsNullOrEmpty(pattern) ? null : reader,
@@ -30,7 +30,7 @@ internal sealed record Subscription(ImmutableArray<string> Names, string? Patter
 internal sealed class Subscriptions
 {
     private readonly Dictionary<Subscription, int> _members = [];
-    private Dictionary<Subscription, ImmutableArray<TopicShape>> _shared = [];
+    private Dictionary<Subscription, ImmutableArray<TopicShape>> _lastAssigned = [];
 
     public IEnumerable<string> Patterns => _members.Keys.Select(each => each.Pattern).OfType<string>().Distinct(StringComparer.Ordinal);
 
@@ -48,9 +48,9 @@ internal sealed class Subscriptions
     public Dictionary<Subscription, ImmutableArray<TopicShape>> Resolve(ITopicView topics) => _members.Keys.ToDictionary(each => each, topics.TopicsOf);
 
     /// <summary>Records the resolved subscriptions that the last assignment used.</summary>
-    public void Shared(Dictionary<Subscription, ImmutableArray<TopicShape>> resolved) => _shared = resolved;
+    public void MarkAssigned(Dictionary<Subscription, ImmutableArray<TopicShape>> resolved) => _lastAssigned = resolved;
 
     /// <summary>Whether a member's authorized topics may have changed since that assignment, even if the group's topics have not.</summary>
-    public bool HaveOtherRights(Dictionary<Subscription, ImmutableArray<TopicShape>> resolved) =>
-        resolved.Any(each => each.Key.Reader is not null && !(_shared.TryGetValue(each.Key, out var before) && before.SequenceEqual(each.Value)));
+    public bool HaveAuthorizedTopicsChanged(Dictionary<Subscription, ImmutableArray<TopicShape>> resolved) =>
+        resolved.Any(each => each.Key.Reader is not null && !(_lastAssigned.TryGetValue(each.Key, out var before) && before.SequenceEqual(each.Value)));
 }

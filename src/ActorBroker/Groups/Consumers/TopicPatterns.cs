@@ -12,10 +12,10 @@ internal sealed class TopicPatterns(IActorRef matcher, IActorRef coordinator)
     private readonly Dictionary<string, Pattern> _patterns = [];
     private HashSet<string> _names = [];
 
-    public IEnumerable<string> TopicsFitting(string pattern) => _patterns.TryGetValue(pattern, out var known) ? known.Fitting : [];
+    public IEnumerable<string> TopicsMatching(string pattern) => _patterns.TryGetValue(pattern, out var known) ? known.Fitting : [];
 
     /// <summary>Submits new topic names for matching, and drops unused patterns.</summary>
-    public void Look(ClusterImage image, IReadOnlySet<string> inUse)
+    public void Refresh(ClusterImage image, IReadOnlySet<string> inUse)
     {
         foreach (var unused in _patterns.Keys.Where(pattern => !inUse.Contains(pattern)).ToArray())
         {

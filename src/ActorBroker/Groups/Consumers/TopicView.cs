@@ -9,7 +9,7 @@ internal sealed class TopicView(ClusterImage image, TopicPatterns patterns) : IT
     public ImmutableArray<TopicShape> TopicsOf(Subscription subscription) =>
     [
         .. subscription.Names.Select(image.Topic)
-            .Concat((subscription.Pattern is { } pattern ? patterns.TopicsFitting(pattern) : [])
+            .Concat((subscription.Pattern is { } pattern ? patterns.TopicsMatching(pattern) : [])
                 .Where(name => subscription.Reader?.MayRead(name, image.Access) != false).Select(image.Topic).Where(topic => topic is { IsInternal: false }))
             .OfType<TopicImage>()
             .Select(topic => new TopicShape(topic.Name, topic.Id, topic.Partitions.Length))

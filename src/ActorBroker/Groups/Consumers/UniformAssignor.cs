@@ -8,11 +8,11 @@ internal sealed class UniformAssignor : IPartitionAssignor
 {
     public string Name => "uniform";
 
-    public PartitionSet[] Assign(IReadOnlyList<Claimant> claimants)
+    public PartitionSet[] Assign(IReadOnlyList<AssignmentCandidate> members)
     {
-        var shares = new Shares(claimants);
+        var shares = new Shares(members);
         shares.Keep();
-        shares.HandOut();
+        shares.AssignUnowned();
         shares.Balance();
         return shares.Result();
     }
@@ -32,18 +32,18 @@ internal sealed class UniformAssignor : IPartitionAssignor
     private sealed class Shares
     {
         private const int RoundsMax = 16;
-        private readonly IReadOnlyList<Claimant> _claimants;
+        private readonly IReadOnlyList<AssignmentCandidate> _members;
         private readonly Dictionary<Guid, Topic> _topics = [];
         private readonly Dictionary<ImmutableArray<TopicShape>, HashSet<Guid>> _subscriptions = [];
         private readonly int[] _loads;
 
-        public Shares(IReadOnlyList<Claimant> claimants)
+        public Shares(IReadOnlyList<AssignmentCandidate> members)
         {
-            _claimants = claimants;
-            _loads = new int[claimants.Count];
+            _members = members;
+            _loads = new int[members.Count];
 
             // Members with the same subscription share the list of its topics.
-            foreach (var readers in Enumerable.Range(0, claimants.Count).GroupBy(at => claimants[at].Topics))
+            foreach (var readers in Enumerable.Range(0, members.Count).GroupBy(at => members[at].Topics))
             {
                 var places = readers.ToArray();
                 _subscriptions.Add(readers.Key, [.. readers.Key.Select(topic => topic.Id)]);
@@ -59,10 +59,10 @@ internal sealed class UniformAssignor : IPartitionAssignor
         /// <summary>Keeps each member's previous partitions that it is still subscribed to.</summary>
         public void Keep()
         {
-            for (var at = 0; at < _claimants.Count; at++)
+            for (var at = 0; at < _members.Count; at++)
             {
-                var topics = _subscriptions[_claimants[at].Topics];
-                foreach (var partition in _claimants[at].Before)
+                var topics = _subscriptions[_members[at].Topics];
+                foreach (var partition in _members[at].Before)
                 {
                     if (topics.Contains(partition.TopicId) && _topics[partition.TopicId].Owners is var owners
                         && partition.Number < owners.Length && owners[partition.Number] < 0)
@@ -75,7 +75,7 @@ internal sealed class UniformAssignor : IPartitionAssignor
         }
 
         /// <summary>Gives unassigned partitions to the least loaded members.</summary>
-        public void HandOut()
+        public void AssignUnowned()
         {
             foreach (var topic in _topics.Values.Where(topic => topic.Owners.Contains(-1)))
             {
@@ -112,7 +112,7 @@ internal sealed class UniformAssignor : IPartitionAssignor
 
         public PartitionSet[] Result()
         {
-            var shares = _claimants.Select(_ => new List<GroupPartition>()).ToArray();
+            var shares = _members.Select(_ => new List<GroupPartition>()).ToArray();
             foreach (var topic in _topics.Values)
             {
                 for (var number = 0; number < topic.Owners.Length; number++)

@@ -16,7 +16,7 @@ internal sealed class ShareMember(ShareProfile profile)
 
     public PartitionSet Assigned { get; set; } = PartitionSet.Empty;
 
-    public long HeardAt { get; set; }
+    public long LastHeartbeatAt { get; set; }
 
     public MemberName Name => new(Profile.Id, null, Profile.ClientId, Profile.Host);
 }
@@ -72,7 +72,7 @@ internal sealed class ShareGroup
         {
             History?.Left(member!.Name, "left", []);
             Remove(beat.MemberId);
-            return new ShareHeartbeatAnswered(beat.Id, ShareHeartbeat.Leave, 0, null);
+            return new ShareHeartbeatResponded(beat.Id, ShareHeartbeat.Leave, 0, null);
         }
 
         if (beat.Epoch != ShareHeartbeat.Join && member!.Epoch is { } epoch && beat.Epoch != epoch && beat.Epoch != member.PreviousEpoch)
@@ -81,7 +81,7 @@ internal sealed class ShareGroup
         }
 
         member = Update(member, beat);
-        member.HeardAt = now;
+        member.LastHeartbeatAt = now;
         FollowTopics(image);
         var config = settings.Of(Id, image);
         var interval = Math.Min(config.HeartbeatMs, config.SessionMs / 2);
@@ -94,20 +94,20 @@ internal sealed class ShareGroup
             Assign(image, now);
         }
 
-        var isNews = member.Epoch != AssignmentEpoch || beat.Epoch != AssignmentEpoch || beat.Topics is not null;
+        var includesAssignment = member.Epoch != AssignmentEpoch || beat.Epoch != AssignmentEpoch || beat.Topics is not null;
         if (member.Epoch != AssignmentEpoch)
         {
             (member.PreviousEpoch, member.Epoch) = (beat.Epoch, AssignmentEpoch);
         }
 
-        return new ShareHeartbeatAnswered(beat.Id, AssignmentEpoch, interval, isNews ? member.Assigned : null);
+        return new ShareHeartbeatResponded(beat.Id, AssignmentEpoch, interval, includesAssignment ? member.Assigned : null);
     }
 
     public void ExpireMembers(int sessionMs, long now)
     {
-        foreach (var member in Members.Values.Where(member => now - member.HeardAt >= sessionMs).ToArray())
+        foreach (var member in Members.Values.Where(member => now - member.LastHeartbeatAt >= sessionMs).ToArray())
         {
-            History?.FellSilent(member.Name, TimeSpan.FromMilliseconds(now - member.HeardAt), []);
+            History?.SessionExpired(member.Name, TimeSpan.FromMilliseconds(now - member.LastHeartbeatAt), []);
             Remove(member.Profile.Id);
         }
     }
@@ -125,7 +125,7 @@ internal sealed class ShareGroup
         }
         else if (topics != before!.Topics)
         {
-            History?.Because($"{member.Name} changed its subscription");
+            History?.AddCause($"{member.Name} changed its subscription");
             Bump();
         }
 
@@ -146,7 +146,7 @@ internal sealed class ShareGroup
         if (Members.Count == 0)
         {
             _assignedAt = null;
-            History?.Settled();
+            History?.ClearCauses();
         }
     }
 
@@ -166,7 +166,7 @@ internal sealed class ShareGroup
         ];
         if (AssignmentEpoch == Epoch && !topics.SequenceEqual(_topics))
         {
-            History?.Because("a subscribed topic was created, deleted or given more partitions");
+            History?.AddCause("a subscribed topic was created, deleted or given more partitions");
             Bump();
         }
 
@@ -182,7 +182,7 @@ internal sealed class ShareGroup
             member.Assigned = assigned;
         }
 
-        History?.Settled();
+        History?.ClearCauses();
         (AssignmentEpoch, _assignedAt) = (Epoch, now);
 
         TopicPartition[] Named(PartitionSet partitions) =>

@@ -22,11 +22,11 @@ internal sealed class ShareGroupManager(
         foreach (var group in table.Shares.Groups.Where(IsActive))
         {
             group.History?.TakenOver(partition);
-            group.History?.Because("the group's coordinator changed");
+            group.History?.AddCause("the group's coordinator changed");
             group.Epoch++;
             foreach (var member in group.Members.Values)
             {
-                member.HeardAt = now();
+                member.LastHeartbeatAt = now();
             }
         }
     }

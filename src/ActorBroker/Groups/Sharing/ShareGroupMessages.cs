@@ -4,7 +4,7 @@ using ActorBroker.Messages;
 
 namespace ActorBroker.Groups.Sharing;
 
-/// <summary>Command: join, stay in or leave a share group. Answered by <see cref="ShareHeartbeatAnswered"/>.</summary>
+/// <summary>Command: join, stay in or leave a share group. Answered by <see cref="ShareHeartbeatResponded"/>.</summary>
 /// <param name="Topics">Null, like the rack: unchanged.</param>
 internal sealed record ShareHeartbeat(
     RequestId Id, string GroupId, string MemberId, int Epoch, string ClientId, string Host, string? Rack, ImmutableArray<string>? Topics)
@@ -15,7 +15,7 @@ internal sealed record ShareHeartbeat(
 }
 
 /// <summary>Reply to <see cref="ShareHeartbeat"/>. A null assignment is unchanged.</summary>
-internal sealed record ShareHeartbeatAnswered(RequestId Id, int Epoch, int IntervalMs, PartitionSet? Assigned) : IReply;
+internal sealed record ShareHeartbeatResponded(RequestId Id, int Epoch, int IntervalMs, PartitionSet? Assigned) : IReply;
 
 /// <summary>Command: describe members and offsets. Answered by <see cref="ShareGroupDescribed"/>.</summary>
 internal sealed record DescribeShareGroup(RequestId Id, string GroupId) : IGroupCommand;

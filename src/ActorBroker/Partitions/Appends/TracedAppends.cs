@@ -6,8 +6,8 @@ using ActorBroker.Partitions.States;
 namespace ActorBroker.Partitions.Appends;
 
 /// <summary>The open trace spans of a leader's records: <c>append</c> until they are written, then <c>replicate</c> until they are committed.</summary>
-/// <remarks>Owner: the <see cref="LeaderRole"/>, which creates it only if a trace listener is attached.</remarks>
-internal sealed class TracedAppends(PartitionIdentity identity)
+/// <remarks>Owner: the <see cref="LeaderRequestHandler"/>, which creates it only if a trace listener is attached.</remarks>
+internal sealed class TracedAppends(PartitionContext identity)
 {
     /// <summary>With this many open spans, further records are not traced.</summary>
     private const int OpenMax = 1000;

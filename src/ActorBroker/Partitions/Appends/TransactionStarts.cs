@@ -5,9 +5,9 @@ using Akka.Actor;
 namespace ActorBroker.Partitions.Appends;
 
 /// <summary>Holds the appends of producers without an open transaction here, until the coordinator confirms that their transaction includes this partition (KIP-890). A batch that arrives after its transaction ended would otherwise start a hanging transaction.</summary>
-/// <remarks>Owner: a partition's <see cref="LeaderRole"/>.</remarks>
+/// <remarks>Owner: a partition's <see cref="LeaderRequestHandler"/>.</remarks>
 /// <param name="self">Receives the coordinator's responses.</param>
-internal sealed class TransactionStarts(PartitionLog log, LeaderEpoch epoch, PartitionIdentity identity, IActorRef self)
+internal sealed class TransactionStarts(PartitionLog log, LeaderEpoch epoch, PartitionContext identity, IActorRef self)
 {
     private readonly Dictionary<(long ProducerId, short Epoch), Start> _starts = [];
 
@@ -32,7 +32,7 @@ internal sealed class TransactionStarts(PartitionLog log, LeaderEpoch epoch, Par
             }
 
             _starts.Add(key, start = new Start(transaction));
-            Ask(start);
+            RequestCheck(start);
         }
 
         start.Waiting.Add((command, producer));
@@ -50,11 +50,11 @@ internal sealed class TransactionStarts(PartitionLog log, LeaderEpoch epoch, Par
     }
 
     /// <returns>The appends that waited for this response, in order.</returns>
-    public IReadOnlyList<(Append Command, IActorRef Producer)> TakeChecked(TransactionChecked answer)
+    public IReadOnlyList<(Append Command, IActorRef Producer)> TakeChecked(TransactionChecked response)
     {
         // A check from an earlier epoch may be about a transaction that has ended since.
-        var key = (answer.ProducerId, answer.ProducerEpoch);
-        if (answer.Epoch < epoch || !_starts.TryGetValue(key, out var start))
+        var key = (response.ProducerId, response.ProducerEpoch);
+        if (response.Epoch < epoch || !_starts.TryGetValue(key, out var start))
         {
             return [];
         }
@@ -62,7 +62,7 @@ internal sealed class TransactionStarts(PartitionLog log, LeaderEpoch epoch, Par
         if (start.IsStale)
         {
             start.IsStale = false;
-            Ask(start);
+            RequestCheck(start);
             return [];
         }
 
@@ -79,7 +79,7 @@ internal sealed class TransactionStarts(PartitionLog log, LeaderEpoch epoch, Par
         return all;
     }
 
-    private void Ask(Start start) => identity.Coordinators.Tell(new CheckTransaction(identity.Name, start.Transaction, epoch), self);
+    private void RequestCheck(Start start) => identity.Coordinators.Tell(new CheckTransaction(identity.Name, start.Transaction, epoch), self);
 
     private sealed class Start(BatchTransaction transaction)
     {

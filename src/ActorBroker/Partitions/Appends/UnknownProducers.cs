@@ -7,18 +7,18 @@ namespace ActorBroker.Partitions.Appends;
 internal sealed class UnknownProducers(PartitionLog log, TimeProvider clock)
 {
     /// <summary>The set is cleared at this size. A producer that was in it is then refused once more.</summary>
-    private const int SentAwayMax = 10_000;
+    private const int RefusedMax = 10_000;
 
     /// <summary>Longer than a client's retry back-off.</summary>
     private static readonly TimeSpan RetryWithin = TimeSpan.FromSeconds(10);
 
-    private HashSet<long>? _sentAway;
+    private HashSet<long>? _refused;
     private long _lastSeen;
 
     /// <summary>Passivation would forget the refused producers, and their retries would be refused again.</summary>
-    public bool AwaitsRetry => _sentAway is not null && clock.GetElapsedTime(_lastSeen) < RetryWithin && !_sentAway.All(log.HasProducer);
+    public bool AwaitsRetry => _refused is not null && clock.GetElapsedTime(_lastSeen) < RetryWithin && !_refused.All(log.HasProducer);
 
-    public bool SendsAway(BatchView batch)
+    public bool ShouldRefuse(BatchView batch)
     {
         if (batch.ProducerId < 0 || batch.BaseSequence <= 0 || log.HasProducer(batch.ProducerId))
         {
@@ -26,7 +26,7 @@ internal sealed class UnknownProducers(PartitionLog log, TimeProvider clock)
         }
 
         _lastSeen = clock.GetTimestamp();
-        _sentAway = _sentAway is { Count: < SentAwayMax } ? _sentAway : [];
-        return _sentAway.Add(batch.ProducerId);
+        _refused = _refused is { Count: < RefusedMax } ? _refused : [];
+        return _refused.Add(batch.ProducerId);
     }
 }

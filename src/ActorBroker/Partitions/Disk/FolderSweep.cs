@@ -42,7 +42,7 @@ internal static class FolderSweep
 
             try
             {
-                Look(storage.Files, Path.Combine(storage.PartitionsFolder, name), number, topic, hadTopic, image, log);
+                SweepFolder(storage.Files, Path.Combine(storage.PartitionsFolder, name), number, topic, hadTopic, image, log);
             }
             catch (LogIOException cause)
             {
@@ -51,7 +51,7 @@ internal static class FolderSweep
         }
     }
 
-    private static void Look(ILogFiles files, string folder, int number, Guid wanted, Guid had, ClusterImage image, ILoggingAdapter log)
+    private static void SweepFolder(ILogFiles files, string folder, int number, Guid wanted, Guid had, ClusterImage image, ILoggingAdapter log)
     {
         var id = FolderIdentity.Read(files, folder);
         if (id is null && !HasRecords(files, folder))

@@ -6,7 +6,7 @@ using ActorBroker.Partitions.Passivation;
 
 namespace ActorBroker.Partitions.Hosting;
 
-/// <summary>Event from a <see cref="PartitionActor"/> to its parent: it has read its hard state and waits for <see cref="Assign"/>. A restarted actor sends it too, so that it never acts on a stale assignment.</summary>
+/// <summary>Event from a <see cref="PartitionActor"/> to its parent: it has read its hard state and waits for <see cref="ReplicaAssignment"/>. A restarted actor sends it too, so that it never acts on a stale assignment.</summary>
 internal sealed record PartitionRecovered;
 
 /// <summary>Command to a <see cref="PartitionActor"/>: its current assignment in the metadata. Idempotent.</summary>
@@ -14,7 +14,7 @@ internal sealed record PartitionRecovered;
 /// <param name="Move">The reassignment in progress, if any.</param>
 /// <param name="IsFirstEpoch">The partition is still in its initial epoch, as far as is known.</param>
 /// <param name="Passivated">The log at passivation. Its term resumes if the disk still matches. Null starts a new term.</param>
-internal sealed record Assign(LeaderEpoch EpochMin, PartitionMove? Move, bool IsFirstEpoch = false, PassivatedLog? Passivated = null)
+internal sealed record ReplicaAssignment(LeaderEpoch EpochMin, PartitionMove? Move, bool IsFirstEpoch = false, PassivatedLog? Passivated = null)
 {
     /// <summary>The role of a passivated replica with peers. It resumes if the journal and the log still match.</summary>
     public SuspendedRole? Suspended { get; init; }

@@ -7,7 +7,7 @@ namespace ActorBroker.Partitions.Hosting;
 /// <summary>Derives a node's replica assignment and topic settings from the metadata.</summary>
 internal static class Assignments
 {
-    private const int OwnSegmentBytesMax = 16 * ByteSizes.MiB;
+    private const int InternalSegmentBytesMax = 16 * ByteSizes.MiB;
 
     /// <summary>Internal topics, except the event history, are always compacted. Their segments are small, because a coordinator reads the whole log before it starts.</summary>
     public static TopicSettings SettingsOf(TopicImage topic, TopicSettings defaults)
@@ -16,15 +16,15 @@ internal static class Assignments
         return !topic.IsInternal ? settings : settings with
         {
             CleanupPolicy = topic.Name == TopicNames.ClusterEvents ? CleanupPolicy.Delete : CleanupPolicy.Compact,
-            SegmentBytes = Math.Min(settings.SegmentBytes, OwnSegmentBytesMax),
+            SegmentBytes = Math.Min(settings.SegmentBytes, InternalSegmentBytesMax),
             Tiering = TieringSettings.Off,
         };
     }
 
     /// <param name="drained">The drained nodes.</param>
     /// <returns>Null if the node has no replica, so its data is deleted.</returns>
-    public static Assign? Of(TopicImage topic, PartitionImage partition, NodeId node, IReadOnlySet<NodeId> drained) => partition.IsWith(node)
-        ? new Assign(partition.Epoch, partition.Move, topic.IsAsCreated(partition))
+    public static ReplicaAssignment? Of(TopicImage topic, PartitionImage partition, NodeId node, IReadOnlySet<NodeId> drained) => partition.IsWith(node)
+        ? new ReplicaAssignment(partition.Epoch, partition.Move, topic.IsAsCreated(partition))
         {
             Replicas = partition.Replicas,
             FirstLeader = topic.IsAsCreated(partition) ? partition.Leader : NodeId.None,

@@ -9,7 +9,7 @@ namespace ActorBroker.Partitions.Hosting;
 /// <summary>The host's view of one partition, active or passivated, from its assignment until its data is deleted.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 /// <param name="route">The reference that other actors send to.</param>
-internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSettings settings, Assign assigned, PartitionRef route)
+internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSettings settings, ReplicaAssignment assigned, PartitionRef route)
 {
     private bool _isRedated;
 
@@ -21,7 +21,7 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
 
     public TopicSettings Settings { get; set; } = settings;
 
-    public Assign Assigned { get; set; } = assigned;
+    public ReplicaAssignment Assigned { get; set; } = assigned;
 
     /// <summary>Null: it is passivated, or its folder is being deleted.</summary>
     public IActorRef? Actor { get; private set; }
@@ -71,7 +71,7 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
             && (!summary.IsSettled(Assigned) || summary.MissedCompaction(Settings)));
 
     /// <summary>Whether the replica is already assigned under this reassignment.</summary>
-    public bool Comes(PartitionMove move) => Assigned.Move == move;
+    public bool HasReassignment(PartitionMove move) => Assigned.Move == move;
 
     /// <summary>An actor has started, and takes over the passivated log.</summary>
     public void Begin(IActorRef actor)
@@ -86,7 +86,7 @@ internal sealed class HostedPartition(TopicPartition name, Guid topicId, TopicSe
     public PassivatedReplica Passivate(ReplicaSummary summary, byte[] encoded, SuspendedRole role)
     {
         (Closed, Passivation, IsGroup, Route.HostRunsRaft) = (summary.Log with { HasPeers = true }, null, true, true);
-        Route.Figures.RemoteBytes = summary.Log.Remote?.Summary.Bytes ?? 0;
+        Route.Metrics.RemoteBytes = summary.Log.Remote?.Summary.Bytes ?? 0;
         return Replica = new PassivatedReplica(this, encoded, role)
         {
             LastLeader = (role.Leader ?? summary.Hard.Vote) is { } leader ? new NodeId(leader.Node) : NodeId.None,

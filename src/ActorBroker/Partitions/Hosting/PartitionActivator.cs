@@ -11,14 +11,14 @@ namespace ActorBroker.Partitions.Hosting;
 
 /// <summary>Starts and stops partition actors. A passivated partition has no actor and no open file, only its route.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
-internal sealed class PartitionActivator(IActorContext host, HostedNode node, CatchUpPace pace, IReplicaPeers peers, SummaryJournal journal)
+internal sealed class PartitionActivator(IActorContext host, HostedNode node, ReplicationThrottle pace, IReplicaPeers peers, SummaryJournal journal)
 {
     private readonly Dictionary<IActorRef, HostedPartition> _active = [];
     private readonly UnreadableBatches _unreadable = new(host.GetLogger(), node.Storage.Clock);
 
     public IReadOnlyDictionary<IActorRef, HostedPartition> Active => _active;
 
-    public DiskTurns Turns { get; } = new(node.Settings.OpeningMax);
+    public LogOpenLimiter Turns { get; } = new(node.Settings.OpeningMax);
 
     /// <summary>The node is shutting down, and activates nothing.</summary>
     public bool IsClosing { get; private set; }
@@ -41,11 +41,11 @@ internal sealed class PartitionActivator(IActorContext host, HostedNode node, Ca
         }
 
         journal.Flush();
-        var identity = new PartitionIdentity(
+        var identity = new PartitionContext(
             partition.Name, partition.TopicId, node.Id, partition.Settings, node.Settings, node.Storage,
             node.Workers.FlusherOf(partition.Name), node.Workers.Cleaner, pace, _unreadable, peers, host.Parent)
         {
-            Figures = partition.Route.Figures,
+            Metrics = partition.Route.Metrics,
             Tiering = node.Tiering,
         };
         var actor = host.ActorOf(PartitionActor.Props(identity), partition.Name.ToString());

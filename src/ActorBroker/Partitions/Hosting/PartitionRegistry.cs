@@ -13,8 +13,8 @@ namespace ActorBroker.Partitions.Hosting;
 /// <summary>The partitions that this node holds, active or passivated. Adds, updates and deletes them to match the metadata.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
 internal sealed class PartitionRegistry(
-    IActorContext host, HostedNode node, PartitionActivator activator, ReplicaGroups groups, KnownLogs known, RoutePublisher routes,
-    PassivatedGroups passivated, SummaryJournal journal)
+    IActorContext host, HostedNode node, PartitionActivator activator, ActiveReplicaTicker groups, StartupLogSummaries known, RoutePublisher routes,
+    PassivatedReplicaScheduler passivated, SummaryJournal journal)
 {
     private readonly Dictionary<TopicPartition, HostedPartition> _partitions = [];
     private readonly Dictionary<Guid, TopicImage> _topics = [];
@@ -157,7 +157,7 @@ internal sealed class PartitionRegistry(
         {
             partition.Next = wanted is null ? null : topic;
         }
-        else if (wanted is null || (wanted.Move?.To == node.Id && !partition.Comes(wanted.Move)))
+        else if (wanted is null || (wanted.Move?.To == node.Id && !partition.HasReassignment(wanted.Move)))
         {
             // A new replica starts empty: the data here belongs to a removed replica or an earlier reassignment.
             Delete(partition);
@@ -170,7 +170,7 @@ internal sealed class PartitionRegistry(
     }
 
     /// <summary>A partition starts passivated if its log's state is known without opening it.</summary>
-    private void Add(TopicPartition name, Guid topicId, TopicSettings settings, Assign assigned)
+    private void Add(TopicPartition name, Guid topicId, TopicSettings settings, ReplicaAssignment assigned)
     {
         if (assigned.IsGroup)
         {
@@ -203,7 +203,7 @@ internal sealed class PartitionRegistry(
         if (log is not null)
         {
             Check.That(partition.Route.TryPassivate(log));
-            routes.Leads(partition, log.Epoch);
+            routes.SetLeader(partition, log.Epoch);
             host.Parent.Tell(new LeaderElected(name, topicId, node.Id, log.Epoch));
         }
 
@@ -214,7 +214,7 @@ internal sealed class PartitionRegistry(
     }
 
     /// <summary>A replica with peers needs no actor if it is new, or was passivated when the node stopped.</summary>
-    private bool TryAddPassivated(TopicPartition name, Guid topicId, TopicSettings settings, Assign assigned)
+    private bool TryAddPassivated(TopicPartition name, Guid topicId, TopicSettings settings, ReplicaAssignment assigned)
     {
         var isNew = !journal.TryTake(name, topicId, out var stored) && assigned is { IsFirstEpoch: true, Move: null };
         if (stored is null && !isNew)
@@ -245,18 +245,18 @@ internal sealed class PartitionRegistry(
         return true;
     }
 
-    private HostedPartition Register(TopicPartition name, Guid topicId, TopicSettings settings, Assign assigned)
+    private HostedPartition Register(TopicPartition name, Guid topicId, TopicSettings settings, ReplicaAssignment assigned)
     {
         var route = new PartitionRef(name, host.Self, ++_routeUid, node.Settings.AppendsPendingMax)
         {
-            Figures = new PartitionFigures(node.Directory.Traffic.Of(topicId)),
+            Metrics = new PartitionMetrics(node.Directory.Traffic.Of(topicId)),
         };
         var partition = new HostedPartition(name, topicId, settings, assigned, route);
         _partitions.Add(name, partition);
         return partition;
     }
 
-    private void Update(HostedPartition partition, Assign wanted, TopicSettings settings)
+    private void Update(HostedPartition partition, ReplicaAssignment wanted, TopicSettings settings)
     {
         var before = partition.Assigned;
         partition.Assigned = wanted with
@@ -274,7 +274,7 @@ internal sealed class PartitionRegistry(
         {
             partition.Settings = settings;
             partition.Actor?.Tell(new Reconfigure(settings));
-            routes.Has(partition, settings);
+            routes.SetSettings(partition, settings);
         }
 
         if (partition.Actor is null)
@@ -324,6 +324,6 @@ internal sealed class PartitionRegistry(
 
         var name = new TopicPartition(topic.Name, image.Number);
         var route = new PartitionRef(name, host.Self, ++_routeUid, node.Settings.AppendsPendingMax);
-        return _partitions[name] = new HostedPartition(name, topic.Id, node.Defaults, new Assign(image.Epoch, Move: null), route);
+        return _partitions[name] = new HostedPartition(name, topic.Id, node.Defaults, new ReplicaAssignment(image.Epoch, Move: null), route);
     }
 }

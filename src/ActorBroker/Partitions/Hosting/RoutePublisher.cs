@@ -10,7 +10,7 @@ internal sealed class RoutePublisher(PartitionDirectory directory)
     public bool IsLeader(HostedPartition partition, LeaderEpoch epoch) =>
         directory.FindLeader(partition.Name) is { } route && route.Epoch == epoch && ReferenceEquals(route.Actor, partition.Route);
 
-    public void Leads(HostedPartition partition, LeaderEpoch epoch)
+    public void SetLeader(HostedPartition partition, LeaderEpoch epoch)
     {
         Set(partition, PartitionRole.Leader, epoch, NodeId.None);
         if (partition.IsGroup && epoch > partition.Assigned.EpochMin)
@@ -19,14 +19,14 @@ internal sealed class RoutePublisher(PartitionDirectory directory)
         }
     }
 
-    public void Follows(HostedPartition partition, LeaderEpoch epoch, NodeId leader) => Set(partition, PartitionRole.Follower, epoch, leader);
+    public void SetFollower(HostedPartition partition, LeaderEpoch epoch, NodeId leader) => Set(partition, PartitionRole.Follower, epoch, leader);
 
     /// <summary>A failed partition keeps its route, so that clients get a storage error instead of an unknown partition.</summary>
-    public void IsFenced(HostedPartition partition, PartitionFenced fenced) => directory.Set(partition.Name, new PartitionRoute(
+    public void SetFailed(HostedPartition partition, PartitionFenced fenced) => directory.Set(partition.Name, new PartitionRoute(
         partition.Route, PartitionRole.Leader, LeaderEpoch.None, partition.TopicId, partition.Settings, fenced.Reason, fenced.IsReadable));
 
     /// <summary>The replica is still failed, but clients are redirected to the new leader.</summary>
-    public void IsReplaced(HostedPartition partition, ClientsRedirected by)
+    public void SetRedirected(HostedPartition partition, ClientsRedirected by)
     {
         if (directory.Find(partition.Name) is { } route)
         {
@@ -34,7 +34,7 @@ internal sealed class RoutePublisher(PartitionDirectory directory)
         }
     }
 
-    public void Has(HostedPartition partition, TopicSettings settings)
+    public void SetSettings(HostedPartition partition, TopicSettings settings)
     {
         if (directory.Find(partition.Name) is { } route)
         {

@@ -17,14 +17,14 @@ internal sealed class CleanedReplicas
     public Offset TombstonesMax(ReplicatedLog replica, Offset own) =>
         replica.IsLeader ? _tombstonesMax = Offset.Max(_tombstonesMax, LeastOf(replica.Membership, replica.Self, own)) : _tombstonesMax;
 
-    public void Hear(ReplicaMail mail, ReplicatedLog replica)
+    public void OnPeerMessage(ReplicaEnvelope envelope, ReplicatedLog replica)
     {
-        var cleanedTo = new Offset(mail.CleanedTo);
-        if (mail.Message is AppendResponse)
+        var cleanedTo = new Offset(envelope.CleanedTo);
+        if (envelope.Message is AppendResponse)
         {
-            _cleaned[mail.Message.From] = cleanedTo;
+            _cleaned[envelope.Message.From] = cleanedTo;
         }
-        else if (replica.IsOfLeader(mail.Message))
+        else if (replica.IsFromLeader(envelope.Message))
         {
             _tombstonesMax = Offset.Max(_tombstonesMax, cleanedTo);
         }

@@ -51,7 +51,7 @@ internal sealed class CleanerActor : ReceiveActor, IWithTimers
         _pause = TimeSpan.FromSeconds((double)StepBytes / settings.BytesPerSecond);
         Receive<AwaitCleaning>(_ => OnAwait());
         Receive<RunCleaning>(command => OnRun(command.Step));
-        Receive<Proceed>(_ => GoOn());
+        Receive<Proceed>(_ => AdvanceStep());
         Receive<EndCleaning>(_ => OnEnd(Sender));
         Receive<CancelCleaning>(_ =>
         {
@@ -96,10 +96,10 @@ internal sealed class CleanerActor : ReceiveActor, IWithTimers
         }
 
         _step = step;
-        GoOn();
+        AdvanceStep();
     }
 
-    private void GoOn()
+    private void AdvanceStep()
     {
         if (_step is not { } step)
         {

@@ -9,7 +9,7 @@ namespace ActorBroker.Partitions.Maintenance;
 internal static class LocalRetention
 {
     /// <returns>Whether segments were deleted.</returns>
-    public static bool Apply(ReplicatedLog raft, PartitionLog log, TieredLog tier, TopicSettings topic, PartitionIdentity identity)
+    public static bool Apply(ReplicatedLog raft, PartitionLog log, TieredLog tier, TopicSettings topic, PartitionContext identity)
     {
         if (tier.Active is not null || topic.Link.IsLinked || (topic.AgeMax is null && topic.BytesMax is null)
             || log.ApplyRetention(topic.AgeMax, topic.BytesMax, topic.Table.KeptFrom(identity.TopicId, identity.Name.Partition)) == 0)

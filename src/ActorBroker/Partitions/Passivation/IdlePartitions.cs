@@ -5,7 +5,7 @@ namespace ActorBroker.Partitions.Passivation;
 
 /// <summary>Passivates partitions that have had no request for the idle timeout, or sooner if too many are active.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
-internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictionary<IActorRef, HostedPartition> awake)
+internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictionary<IActorRef, HostedPartition> active)
 {
     /// <summary>A partition is passivated after between this many and one more ticks without a message.</summary>
     public const int TicksPerTimeout = 4;
@@ -20,27 +20,27 @@ internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictio
     private int _passivating;
     private int _replicaTicks;
 
-    private bool IsCrowded => awake.Count > settings.AwakeMax;
+    private bool IsOverLimit => active.Count > settings.AwakeMax;
 
     public void OnTick()
     {
-        var ticksMin = IsCrowded ? 1 : TicksPerTimeout;
+        var ticksMin = IsOverLimit ? 1 : TicksPerTimeout;
         _candidates.Clear();
-        foreach (var partition in awake.Values)
+        foreach (var partition in active.Values)
         {
-            if (partition.Route.CountQuietTicks() >= ticksMin && partition.MayPassivate)
+            if (partition.Route.CountIdleTicks() >= ticksMin && partition.MayPassivate)
             {
                 _candidates.Enqueue(partition);
             }
         }
 
-        GoOn();
+        PassivateNext();
     }
 
     /// <summary>A client that sweeps over all partitions would otherwise keep a whole idle check's worth of them in memory.</summary>
     public void OnReplicaTick()
     {
-        if (++_replicaTicks % OverloadTicks == 0 && awake.Count > 2 * settings.AwakeMax && settings.IdleTimeout is not null)
+        if (++_replicaTicks % OverloadTicks == 0 && active.Count > 2 * settings.AwakeMax && settings.IdleTimeout is not null)
         {
             OnTick();
         }
@@ -55,11 +55,11 @@ internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictio
         }
 
         KeepActive(partition);
-        if (IsCrowded && settings.IdleTimeout is not null && !partition.Route.IsUsed)
+        if (IsOverLimit && settings.IdleTimeout is not null && !partition.Route.IsUsed)
         {
             // It was opened only to learn its state, and no client has used it.
             _candidates.Enqueue(partition);
-            GoOn();
+            PassivateNext();
         }
     }
 
@@ -68,7 +68,7 @@ internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictio
         if (partition.IsPassivating)
         {
             KeepActive(partition);
-            GoOn();
+            PassivateNext();
         }
     }
 
@@ -89,9 +89,9 @@ internal sealed class IdlePartitions(PartitionSettings settings, IReadOnlyDictio
         }
     }
 
-    public void GoOn()
+    public void PassivateNext()
     {
-        var closingMax = Math.Max(1, (IsCrowded ? 2 : 1) * settings.OpeningMax / OpeningsPerClosing);
+        var closingMax = Math.Max(1, (IsOverLimit ? 2 : 1) * settings.OpeningMax / OpeningsPerClosing);
         while (_passivating < closingMax && _candidates.TryDequeue(out var partition))
         {
             if (partition.MayPassivate && !partition.Route.IsUsed && partition.Route.TryClose())

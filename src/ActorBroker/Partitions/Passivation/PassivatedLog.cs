@@ -79,32 +79,32 @@ internal sealed record PassivatedLog(
         && (fetch.CurrentEpoch == LeaderEpoch.None || fetch.CurrentEpoch == Epoch);
 
     /// <summary>The reply to a request that the summary can serve; null for any other message.</summary>
-    public IReply? Answer(object message) => message switch
+    public IReply? Respond(object message) => message switch
     {
-        FindOffset question when Epoch == LeaderEpoch.None => new FetchRefused(question.Id, FetchError.NotLeader, Offset.None, Offset.None),
+        FindOffset request when Epoch == LeaderEpoch.None => new FetchRefused(request.Id, FetchError.NotLeader, Offset.None, Offset.None),
         FindOffset { ConfirmsLeader: true, Question: OffsetQuestion.Latest } when HasPeers => null,
-        FindOffset question => Answer(question),
-        ListProducers question when End == Offset.Zero && Epoch != LeaderEpoch.None => new ProducersListed(question.Id, []),
-        MeasureLog question => new LogMeasured(question.Id, Bytes),
+        FindOffset request => Respond(request),
+        ListProducers request when End == Offset.Zero && Epoch != LeaderEpoch.None => new ProducersListed(request.Id, []),
+        MeasureLog request => new LogMeasured(request.Id, Bytes),
         _ => null,
     };
 
-    private OffsetFound? Answer(FindOffset question)
+    private OffsetFound? Respond(FindOffset request)
     {
-        if (question.CurrentEpoch != LeaderEpoch.None && question.CurrentEpoch != Epoch)
+        if (request.CurrentEpoch != LeaderEpoch.None && request.CurrentEpoch != Epoch)
         {
             return null;
         }
 
         var mayHideOpenTransaction = !HasPeers && !IsNew;
-        return question.Question switch
+        return request.Question switch
         {
-            OffsetQuestion.Latest when question.IsCommittedOnly && mayHideOpenTransaction => null,
-            OffsetQuestion.Latest => new OffsetFound(question.Id, End, -1, Epoch),
-            OffsetQuestion.Earliest when WholeStart != Start => new OffsetFound(question.Id, WholeStart, -1, LeaderEpoch.None),
-            OffsetQuestion.Earliest or OffsetQuestion.EarliestLocal => new OffsetFound(question.Id, Start, -1, StartEpoch),
-            OffsetQuestion.LastTiered or OffsetQuestion.EarliestPendingUpload => OffsetAnswers.FindTiered(question, Remote),
-            _ => WholeStart == End ? new OffsetFound(question.Id, Offset.None, -1, LeaderEpoch.None) : null,
+            OffsetQuestion.Latest when request.IsCommittedOnly && mayHideOpenTransaction => null,
+            OffsetQuestion.Latest => new OffsetFound(request.Id, End, -1, Epoch),
+            OffsetQuestion.Earliest when WholeStart != Start => new OffsetFound(request.Id, WholeStart, -1, LeaderEpoch.None),
+            OffsetQuestion.Earliest or OffsetQuestion.EarliestLocal => new OffsetFound(request.Id, Start, -1, StartEpoch),
+            OffsetQuestion.LastTiered or OffsetQuestion.EarliestPendingUpload => OffsetLookup.FindTiered(request, Remote),
+            _ => WholeStart == End ? new OffsetFound(request.Id, Offset.None, -1, LeaderEpoch.None) : null,
         };
     }
 }

@@ -60,13 +60,13 @@ internal static class PassivatedLogsFile
     /// <summary>Saves the partitions that have closed their logs, except internal and tiered ones and those with delayed records.</summary>
     public static void Write(NodeStorage storage, IEnumerable<HostedPartition> partitions, ILoggingAdapter log)
     {
-        var asleep = partitions.Where(partition => !TopicNames.IsInternal(partition.Name.Topic)
+        var passivated = partitions.Where(partition => !TopicNames.IsInternal(partition.Name.Topic)
             && partition.Closed is { HasWaiting: false, Remote: null }).ToArray();
-        var bytes = new byte[HeaderBytes + (asleep.Length * EntryBytes) + CrcBytes];
+        var bytes = new byte[HeaderBytes + (passivated.Length * EntryBytes) + CrcBytes];
         Magic.CopyTo(bytes);
-        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(Magic.Length), asleep.Length);
+        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(Magic.Length), passivated.Length);
         var at = HeaderBytes;
-        foreach (var partition in asleep)
+        foreach (var partition in passivated)
         {
             Encode(partition.TopicId, partition.Name.Partition, partition.Closed!, bytes.AsSpan(at, EntryBytes));
             at += EntryBytes;

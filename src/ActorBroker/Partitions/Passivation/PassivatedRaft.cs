@@ -10,7 +10,7 @@ namespace ActorBroker.Partitions.Passivation;
 /// <summary>Runs Raft for passivated replicas. It builds a <see cref="RaftCore"/> from a replica's summary for one exchange: a response,
 /// an election, or a round of heartbeats. Anything that needs the log activates the replica.</summary>
 /// <remarks>Owner: <see cref="PartitionHostActor"/>. Peers see ordinary Raft messages. An exchange can be dropped between any two effects,
-/// like a core in a crash. Cores get no ticks: <see cref="PassivatedGroups"/> decides when to start an exchange.</remarks>
+/// like a core in a crash. Cores get no ticks: <see cref="PassivatedReplicaScheduler"/> decides when to start an exchange.</remarks>
 internal sealed class PassivatedRaft(
     IActorRef host, HostedNode node, IReplicaPeers links, SummaryJournal journal, PartitionActivator activator, PassivatedRoles roles)
 {
@@ -21,7 +21,7 @@ internal sealed class PassivatedRaft(
     private const int DeferredMax = 8;
 
     private readonly Dictionary<PassivatedReplica, Exchange> _exchanges = [];
-    private readonly List<ReplicaMail> _outbox = [];
+    private readonly List<ReplicaEnvelope> _outbox = [];
 
     /// <summary>A replica's exchange is over, and it is still passivated.</summary>
     public event Action<PassivatedReplica>? Ended;
@@ -32,7 +32,7 @@ internal sealed class PassivatedRaft(
     /// <summary>When a follower last found a leader after it had none.</summary>
     public long LeaderFoundAt { get; private set; }
 
-    public PeersSeen Peers { get; private set; } = PeersSeen.Empty;
+    public PeerLiveness Peers { get; private set; } = PeerLiveness.Empty;
 
     public Random Random { get; } = ReplicaRandom.Of(node.Id);
 
@@ -60,7 +60,7 @@ internal sealed class PassivatedRaft(
     }
 
     /// <param name="received">Has no records.</param>
-    public void OnPeerMessage(PassivatedReplica replica, ReplicaMail received)
+    public void OnPeerMessage(PassivatedReplica replica, ReplicaEnvelope received)
     {
         var (message, exchange) = (received.Message, _exchanges.GetValueOrDefault(replica));
         var isLate = exchange is null && message is AppendResponse or VoteResponse && message.Epoch <= replica.Role.Epoch;
@@ -84,7 +84,7 @@ internal sealed class PassivatedRaft(
         _outbox.Clear();
     }
 
-    public void OnPeersSeen(PeersSeen seen)
+    public void OnPeersSeen(PeerLiveness seen)
     {
         Peers = seen;
         foreach (var exchange in _exchanges.Values.Where(exchange => exchange.Core.Role == RaftRole.Leader).ToArray())
@@ -132,7 +132,7 @@ internal sealed class PassivatedRaft(
 
         var role = replica.Role;
         var exchange = new Exchange(replica, core, summary) { Since = Now, HadLeader = role.ReachesLeader(Peers) };
-        role.Resume(core, Peers, isLeaderSilent: Now >= replica.HearsLeaderUntil);
+        role.Resume(core, Peers, isLeaderSilent: Now >= replica.LeaderLeaseUntil);
         while (core.Effects.TryTake(out var effect))
         {
             Check.That(effect is RoleChanged);
@@ -167,7 +167,7 @@ internal sealed class PassivatedRaft(
         else if (core.IsQuiet || core.Role is RaftRole.Follower or RaftRole.Learner)
         {
             replica.Role = replica.Role with { IsQuiesced = core.IsQuiet };
-            (replica.Timeouts, replica.HearsLeaderUntil) = core.IsQuiet ? (0, 0) : (replica.Timeouts, replica.HearsLeaderUntil);
+            (replica.Timeouts, replica.LeaderLeaseUntil) = core.IsQuiet ? (0, 0) : (replica.Timeouts, replica.LeaderLeaseUntil);
             if (core.Role == RaftRole.Leader)
             {
                 roles.OnQuiesced(replica);
@@ -207,7 +207,7 @@ internal sealed class PassivatedRaft(
         return true;
     }
 
-    private void Step(Exchange exchange, ReplicaMail received)
+    private void Step(Exchange exchange, ReplicaEnvelope received)
     {
         var (replica, core, message) = (exchange.Replica, exchange.Core, received.Message);
         if (received.LogStart > exchange.Summary.Log.Start.Value || message is InstallRequest
@@ -223,7 +223,7 @@ internal sealed class PassivatedRaft(
         exchange.OwesHeartbeat |= message is VoteRequest;    // if this replica leads, the candidate does not know it
         if (message is AppendRequest && message.Epoch == core.Epoch)
         {
-            replica.HearsLeaderUntil = Now + Options.ElectionTicksMin;
+            replica.LeaderLeaseUntil = Now + Options.ElectionTicksMin;
             LeaderFoundAt = exchange.HadLeader ? LeaderFoundAt : Now;
         }
     }
@@ -262,7 +262,7 @@ internal sealed class PassivatedRaft(
         var (partition, summary) = (exchange.Replica.Partition, exchange.Summary);
         if (Peers.Reaches(message.To.Node))
         {
-            _outbox.Add(new ReplicaMail(partition.TopicId, partition.Name.Partition, summary.Log.Start.Value, message, Records: null)
+            _outbox.Add(new ReplicaEnvelope(partition.TopicId, partition.Name.Partition, summary.Log.Start.Value, message, Records: null)
             {
                 Session = Peers.SessionWith(message.To.Node),
                 CleanedTo = message is AppendRequest ? summary.TombstonesMax : Math.Max(summary.CleanedTo, 0),
@@ -332,7 +332,7 @@ internal sealed class PassivatedRaft(
 
         public ReplicaSummary Summary => summary;
 
-        public Queue<ReplicaMail> Received { get; } = [];
+        public Queue<ReplicaEnvelope> Received { get; } = [];
 
         public bool HadLeader { get; init; }
 

@@ -20,9 +20,9 @@ internal sealed class PassivatedReplica(HostedPartition partition, byte[] summar
     public NodeId LastLeader { get; set; } = NodeId.None;
 
     /// <summary>Until then, a follower that is not quiesced withholds its vote.</summary>
-    public long HearsLeaderUntil { get; set; }
+    public long LeaderLeaseUntil { get; set; }
 
-    /// <summary>When <see cref="PassivatedGroups"/> checks it next.</summary>
+    /// <summary>When <see cref="PassivatedReplicaScheduler"/> checks it next.</summary>
     public long DueAt { get; set; } = Never;
 
     /// <summary>When a non-preferred leader transfers its leadership.</summary>

@@ -20,8 +20,8 @@ internal sealed class PassivatedRoles(NodeId self, RoutePublisher routes, IActor
         partition.Route.TryPassivate(partition.Closed);    // if a request waits, its activation is already requested
         if (leader == self)
         {
-            partition.Route.Figures.ReplicaLag = 0;
-            routes.Leads(partition, epoch);
+            partition.Route.Metrics.ReplicaLag = 0;
+            routes.SetLeader(partition, epoch);
             broker.Tell(new LeaderElected(partition.Name, partition.TopicId, self, epoch)
             {
                 Succession = new Succession(replica.LastLeader, isTransfer, role.Peers),
@@ -29,7 +29,7 @@ internal sealed class PassivatedRoles(NodeId self, RoutePublisher routes, IActor
         }
         else
         {
-            routes.Follows(partition, epoch, leader);
+            routes.SetFollower(partition, epoch, leader);
         }
 
         replica.LastLeader = leader == NodeId.None ? replica.LastLeader : leader;
@@ -71,7 +71,7 @@ internal sealed class PassivatedRoles(NodeId self, RoutePublisher routes, IActor
 
         if (lagging.IsEmpty)
         {
-            partition.Route.Figures.ReplicaLag = 0;
+            partition.Route.Metrics.ReplicaLag = 0;
         }
     }
 }

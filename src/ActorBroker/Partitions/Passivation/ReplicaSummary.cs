@@ -40,7 +40,7 @@ internal sealed record ReplicaSummary(
     /// <summary>The end of the Raft log, which also counts control entries.</summary>
     public long EndIndex => Hard.Controls.RecordIndexAt(RaftLog.End);
 
-    public static ReplicaSummary OfNew(Assign assigned)
+    public static ReplicaSummary OfNew(ReplicaAssignment assigned)
     {
         var members = new Raft.Membership(assigned.Replicas.Select(node => new ReplicaId(node.Value)));
         var state = HardState.Appointed(members, assigned.EpochMin.Value, new ReplicaId(assigned.FirstLeader.Value));
@@ -48,7 +48,7 @@ internal sealed record ReplicaSummary(
     }
 
     /// <summary>Whether the whole log is committed, and the group's voters are the assigned replicas.</summary>
-    public bool IsSettled(Assign assigned) =>
+    public bool IsSettled(ReplicaAssignment assigned) =>
         Hard is { StartingOver: null, Power.MayLackTail: false } && Hard.CommitHint == EndIndex && assigned.Move is null
         && Hard.Memberships[^1].Membership is { Learners.IsEmpty: true, Voters: var voters } && voters.Length == assigned.Replicas.Length
         && voters.All(voter => assigned.Replicas.Contains(new NodeId(voter.Node)));

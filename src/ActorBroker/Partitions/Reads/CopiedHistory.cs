@@ -8,7 +8,7 @@ namespace ActorBroker.Partitions.Reads;
 internal readonly record struct CopiedHistory(int EpochEnd, Offset End)
 {
     /// <summary>Reads it from the topic's settings, and tells the log which producers to ignore.</summary>
-    public static CopiedHistory Apply(LinkSettings link, PartitionIdentity identity, PartitionLog log)
+    public static CopiedHistory Apply(LinkSettings link, PartitionContext identity, PartitionLog log)
     {
         var number = identity.Name.Partition;
         CopiedHistory history = link.IsLinked ? new(int.MaxValue, new Offset(long.MaxValue))

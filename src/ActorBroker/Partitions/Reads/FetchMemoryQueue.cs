@@ -5,7 +5,7 @@ using Akka.Actor;
 namespace ActorBroker.Partitions.Reads;
 
 /// <summary>The order in which <see cref="ParkedFetches"/> get response memory. They share one place in the node's queue.</summary>
-/// <remarks>The partition's actor receives <see cref="RoomFree"/>. The queue holds only ids, also of abandoned fetches.</remarks>
+/// <remarks>The partition's actor receives <see cref="MemoryAvailable"/>. The queue holds only ids, also of abandoned fetches.</remarks>
 internal sealed class FetchMemoryQueue(IActorRef partition)
 {
     /// <summary>A read starts once this much memory is available, or all that it wants if that is less.</summary>

@@ -6,8 +6,8 @@ namespace ActorBroker.Partitions.Reads;
 internal static class LeaderEpochs
 {
     /// <returns>Null if it matches, or the client sent none.</returns>
-    public static FetchError? Compare(LeaderEpoch believed, LeaderEpoch current) =>
-        believed == LeaderEpoch.None || believed == current ? null
-        : believed < current ? FetchError.FencedLeaderEpoch
+    public static FetchError? Compare(LeaderEpoch clientEpoch, LeaderEpoch current) =>
+        clientEpoch == LeaderEpoch.None || clientEpoch == current ? null
+        : clientEpoch < current ? FetchError.FencedLeaderEpoch
         : FetchError.UnknownLeaderEpoch;
 }

@@ -45,13 +45,13 @@ internal sealed class ParkedFetch(IActorRef consumer, Fetch fetch)
     /// <summary>The leadership mark that a majority must confirm before the fetch may be answered; null if there is none.</summary>
     public long? UnconfirmedSince { get; set; }
 
-    /// <summary>Whether <see cref="Tell"/> would report a change. Growth beyond the fetch's minimum does not count.</summary>
-    public bool IsNews(long available, PartitionLog log, Offset start) =>
+    /// <summary>Whether <see cref="ReportProgress"/> would report a change. Growth beyond the fetch's minimum does not count.</summary>
+    public bool HasChanged(long available, PartitionLog log, Offset start) =>
         (available > _available && _available < Fetch.BytesMin)
         || (available == 0 && (log.Offsets.HighWatermark != _highWatermark || log.LastStable != _lastStable))
         || start != _logStart;
 
-    public void Tell(long available, PartitionLog log, Offset start, IActorRef self)
+    public void ReportProgress(long available, PartitionLog log, Offset start, IActorRef self)
     {
         (_available, _highWatermark, _logStart, _lastStable) = (available, log.Offsets.HighWatermark, start, log.LastStable);
         consumer.Tell(new FetchParked(Fetch.Id, available, _highWatermark, _logStart) { LastStable = _lastStable }, self);

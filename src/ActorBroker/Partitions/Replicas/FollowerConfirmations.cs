@@ -14,10 +14,10 @@ internal sealed class FollowerConfirmations(ReplicatedLog raft)
     public const int GraceTicks = 10;
 
     private readonly Dictionary<ReplicaId, Follower> _followers = [];
-    private PeersSeen _peers = PeersSeen.Empty;
+    private PeerLiveness _peers = PeerLiveness.Empty;
 
     /// <summary>The sessions in which the confirmations were given.</summary>
-    public PeersSeen Peers => _peers;
+    public PeerLiveness Peers => _peers;
 
     /// <summary>The nodes whose voters are all confirmed. A node has two while its lost replica is being replaced.</summary>
     public ImmutableArray<NodeId> Nodes =>
@@ -31,7 +31,7 @@ internal sealed class FollowerConfirmations(ReplicatedLog raft)
     public bool IsOverdue(ReplicaId replica) => _followers.GetValueOrDefault(replica) is { CaughtUpAt: null, Ticks: > GraceTicks };
 
     /// <summary>Continues with the confirmations that the leader had while it was passivated.</summary>
-    public void Resume(ImmutableArray<NodeId> nodes, PeersSeen peers)
+    public void Resume(ImmutableArray<NodeId> nodes, PeerLiveness peers)
     {
         _peers = peers;
         foreach (var voter in raft.Membership.Voters.Where(voter => nodes.Contains(new NodeId(voter.Node)) && peers.Reaches(voter.Node)))
@@ -42,7 +42,7 @@ internal sealed class FollowerConfirmations(ReplicatedLog raft)
 
     /// <param name="peers">The current sessions, in one of which the response was received.</param>
     /// <returns>Whether the follower has just been confirmed.</returns>
-    public bool OnResponse(AppendResponse response, PeersSeen peers)
+    public bool OnResponse(AppendResponse response, PeerLiveness peers)
     {
         Follow(peers);
         var follower = Of(response.From);
@@ -63,7 +63,7 @@ internal sealed class FollowerConfirmations(ReplicatedLog raft)
     }
 
     /// <returns>Whether a follower has just been confirmed.</returns>
-    public bool OnTick(IReadOnlyList<FollowerStatus> statuses, PeersSeen peers)
+    public bool OnTick(IReadOnlyList<FollowerStatus> statuses, PeerLiveness peers)
     {
         Follow(peers);
         var hasConfirmed = false;
@@ -89,7 +89,7 @@ internal sealed class FollowerConfirmations(ReplicatedLog raft)
 
     private Follower Of(ReplicaId replica) => _followers.TryGetValue(replica, out var found) ? found : _followers[replica] = new Follower();
 
-    private void Follow(PeersSeen peers)
+    private void Follow(PeerLiveness peers)
     {
         if (ReferenceEquals(peers, _peers))
         {

@@ -9,7 +9,7 @@ namespace ActorBroker.Partitions.Replicas;
 /// <remarks>A follower without records still gets heartbeats, so it votes, follows the log start and deletes.</remarks>
 internal static class FollowerSpace
 {
-    public static bool MaySend(ReplicatedLog leader, ReplicaId to, PartitionIdentity identity) =>
+    public static bool MaySend(ReplicatedLog leader, ReplicaId to, PartitionContext identity) =>
         identity.Storage.Space.PressureOf(to.Node) switch
         {
             DiskPressure.None => true,
@@ -19,7 +19,7 @@ internal static class FollowerSpace
 
     /// <summary>Producers are refused then, but records that were accepted before, and transaction markers, must still commit. A new
     /// leader could otherwise neither serve consumers nor apply retention.</summary>
-    private static bool IsNeededToCommit(ReplicatedLog leader, ReplicaId follower, PartitionIdentity identity)
+    private static bool IsNeededToCommit(ReplicatedLog leader, ReplicaId follower, PartitionContext identity)
     {
         var members = leader.Membership;
         if (leader.Commit == leader.End || !members.IsVoter(follower))
@@ -30,8 +30,8 @@ internal static class FollowerSpace
         var others = members.IsVoter(leader.Self) ? 1 : 0;
         foreach (var each in leader.Followers)
         {
-            var isHeard = each.SilentTicks < identity.Settings.Timing.Partitions.ElectionTicksMin;
-            others += isHeard && members.IsVoter(each.Id) && identity.Storage.Space.PressureOf(each.Id.Node) == DiskPressure.None ? 1 : 0;
+            var isResponsive = each.SilentTicks < identity.Settings.Timing.Partitions.ElectionTicksMin;
+            others += isResponsive && members.IsVoter(each.Id) && identity.Storage.Space.PressureOf(each.Id.Node) == DiskPressure.None ? 1 : 0;
         }
 
         return others <= members.Voters.Length / 2;

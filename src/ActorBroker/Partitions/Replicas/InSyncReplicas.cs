@@ -21,7 +21,7 @@ internal sealed class InSyncReplicas
     private const int BehindMax = 10;
 
     private readonly ReplicatedLog _replica;
-    private readonly PartitionFigures _figures;
+    private readonly PartitionMetrics _metrics;
     private readonly Dictionary<ReplicaId, int> _behind = [];
 
     /// <summary>The voters at the beginning of the term, and other replicas once they have caught up.</summary>
@@ -31,11 +31,11 @@ internal sealed class InSyncReplicas
     private long _endBefore;
     private int _ticks;
 
-    /// <param name="figures">Receives the followers' lag.</param>
-    public InSyncReplicas(ReplicatedLog replica, PartitionFigures figures)
+    /// <param name="metrics">Receives the followers' lag.</param>
+    public InSyncReplicas(ReplicatedLog replica, PartitionMetrics metrics)
     {
-        (_replica, _figures, _endBefore) = (replica, figures, replica.End);
-        figures.ReplicaLag = 0;
+        (_replica, _metrics, _endBefore) = (replica, metrics, replica.End);
+        metrics.ReplicaLag = 0;
         _voters = replica.Membership.Voters;
         _arrived = [.. _voters];
         Confirmations = new FollowerConfirmations(replica);
@@ -54,7 +54,7 @@ internal sealed class InSyncReplicas
         || (follower.DurableEnd >= _replica.End && follower.SilentTicks < Interval) != Lagging.Contains(new NodeId(follower.Id.Node)));
 
     /// <summary>Continues with the ISR that the leader had while it was passivated.</summary>
-    public void Resume(ImmutableArray<NodeId> outOfSync, ImmutableArray<NodeId> confirmed, PeersSeen confirmedIn)
+    public void Resume(ImmutableArray<NodeId> outOfSync, ImmutableArray<NodeId> confirmed, PeerLiveness confirmedIn)
     {
         Lagging = OutOfSync = outOfSync;
         Confirmations.Resume(confirmed, confirmedIn);
@@ -68,10 +68,10 @@ internal sealed class InSyncReplicas
     public bool Has(ReplicaId replica) => _arrived.Contains(replica) && !Lagging.Contains(new NodeId(replica.Node));
 
     /// <param name="peers">The current sessions.</param>
-    public void OnResponse(AppendResponse response, PeersSeen peers) => _hasNewConfirmation |= Confirmations.OnResponse(response, peers);
+    public void OnResponse(AppendResponse response, PeerLiveness peers) => _hasNewConfirmation |= Confirmations.OnResponse(response, peers);
 
     /// <returns>Whether there is a change to report.</returns>
-    public bool OnTick(PeersSeen peers)
+    public bool OnTick(PeerLiveness peers)
     {
         var followers = _replica.Followers;
         var mustReport = Confirmations.OnTick(followers, peers) || _hasNewConfirmation || _voters != _replica.Membership.Voters;
@@ -110,7 +110,7 @@ internal sealed class InSyncReplicas
             }
         }
 
-        _figures.ReplicaLag = lag;
+        _metrics.ReplicaLag = lag;
         _endBefore = _replica.End;
     }
 }

@@ -8,15 +8,15 @@ internal struct PreferredLeaderTimer
 
     private int _since;
 
-    /// <param name="isOne">This replica is a non-preferred leader, and the preferred leader is in sync.</param>
-    public bool IsOver(bool isOne, int ticks)
+    /// <param name="couldPreferredLead">This replica is a non-preferred leader, and the preferred leader is in sync.</param>
+    public bool IsDue(bool couldPreferredLead, int ticks)
     {
-        if (isOne && ticks - _since < LengthTicks)
+        if (couldPreferredLead && ticks - _since < LengthTicks)
         {
             return false;
         }
 
         _since = ticks;
-        return isOne;
+        return couldPreferredLead;
     }
 }

@@ -32,7 +32,7 @@ internal sealed class Replica : IReplicatedLogHost
 
     /// <param name="state">Already durable.</param>
     /// <param name="mayLackTail">See <see cref="LogState.MayLackTail"/>.</param>
-    public Replica(PartitionActor actor, Assign assignment, ReplicaId id, HardState state, PartitionLog log, bool mayLackTail)
+    public Replica(PartitionActor actor, ReplicaAssignment assignment, ReplicaId id, HardState state, PartitionLog log, bool mayLackTail)
     {
         (_actor, Assignment, Log) = (actor, assignment, log);
         var (options, clock) = (Identity.Settings.Timing.Partitions, Identity.Storage.Clock);
@@ -42,7 +42,7 @@ internal sealed class Replica : IReplicatedLogHost
         };
         Flushes = new FlushSchedule(Raft, log, actor.ActorContext);
         Tier = new TieredLog(log, Identity, actor.Logger);
-        Upkeep = new LogUpkeep(actor, Raft, log, Tier, Flushes);
+        Upkeep = new LogMaintenance(actor, Raft, log, Tier, Flushes);
     }
 
     public PartitionLog Log { get; }
@@ -56,15 +56,15 @@ internal sealed class Replica : IReplicatedLogHost
 
     public FlushSchedule Flushes { get; }
 
-    public LogUpkeep Upkeep { get; }
+    public LogMaintenance Upkeep { get; }
 
-    public Assign Assignment { get; private set; }
+    public ReplicaAssignment Assignment { get; private set; }
 
     public int Ticks { get; private set; }
 
     bool IReplicatedLogHost.StoresControlInHardState => Identity.Peers.ClusterVersion >= IReplicaPeers.ControlEntriesSince;
 
-    private PartitionIdentity Identity => _actor.Identity;
+    private PartitionContext Identity => _actor.Identity;
 
     /// <summary>Any input to Raft can replace the state.</summary>
     private IActiveState State => (IActiveState)_actor.State;
@@ -127,10 +127,10 @@ internal sealed class Replica : IReplicatedLogHost
     {
         switch (message)
         {
-            case ReplicaMail received when _actor.HasPeers:
+            case ReplicaEnvelope received when _actor.HasPeers:
                 OnPeerMessage(received);
                 return true;
-            case PeersSeen seen when _actor.HasPeers:
+            case PeerLiveness seen when _actor.HasPeers:
                 OnPeersSeen(seen);
                 return true;
             case ReplicaTick:
@@ -146,7 +146,7 @@ internal sealed class Replica : IReplicatedLogHost
             case FlushFailed failed:
                 _actor.Fail(failed.Cause);
                 return true;
-            case Assign assignment:
+            case ReplicaAssignment assignment:
                 Assignment = assignment;
                 ResumeTicks();
                 return true;
@@ -156,7 +156,7 @@ internal sealed class Replica : IReplicatedLogHost
             case ApplyRetention when Log.Offsets.Start == Log.Offsets.End:
                 Log.ApplyRetention(age: null, bytes: null, Log.Offsets.End);    // in case a crash has kept it from rolling
                 return true;
-            case HandOverLeadership command:
+            case TransferLeadership command:
                 TransferLeadership(command.To);
                 return true;
             case LeaveFullDisk:
@@ -230,13 +230,13 @@ internal sealed class Replica : IReplicatedLogHost
         var (space, mustLeave) = (Identity.Storage.Space, !needsSpace && (to is null || Assignment.IsDrained));
         var pressureMax = needsSpace && space.Pressure == DiskPressure.Critical ? DiskPressure.Low : DiskPressure.None;
         Func<int, bool>? mayLead = mustLeave ? null : node => space.PressureOf(node) <= pressureMax;
-        if (GroupPlan.Successor(raft, Assignment.Move, Identity.Name.Partition, to, mayLead) is { } successor)
+        if (MembershipPlanner.Successor(raft, Assignment.Move, Identity.Name.Partition, to, mayLead) is { } successor)
         {
             raft.Transfer(successor);
         }
     });
 
-    public bool IsPreferredLeaderDue(bool couldLead) => _preferredLeader.IsOver(couldLead, Ticks);
+    public bool IsPreferredLeaderDue(bool couldLead) => _preferredLeader.IsDue(couldLead, Ticks);
 
     public ReplicaState Encode(HardState state) =>
         ReplicaState.Of(Identity.TopicId, Raft.Self.Incarnation, state, Identity.Storage.Files.Boot);
@@ -276,7 +276,7 @@ internal sealed class Replica : IReplicatedLogHost
             Identity.Pace.Sent(records.Length, Identity.Name.Partition, Identity.Node, new NodeId(message.To.Node), _actor.Topic);
         }
 
-        Identity.Peers.Send(new ReplicaMail(Identity.TopicId, Identity.Name.Partition, Log.Offsets.Start.Value, message, records)
+        Identity.Peers.Send(new ReplicaEnvelope(Identity.TopicId, Identity.Name.Partition, Log.Offsets.Start.Value, message, records)
         {
             Session = session,
             CleanedTo = Upkeep.CompactionOffsetFor(message),
@@ -308,7 +308,7 @@ internal sealed class Replica : IReplicatedLogHost
 
     void IReplicatedLogHost.SafetyViolated(string what) => _violation = what;
 
-    void IReplicatedLogHost.Woke() => ResumeTicks();
+    void IReplicatedLogHost.Unquiesced() => ResumeTicks();
 
     private void Drive(Action<ReplicatedLog> input) => Drive(input, static (raft, input) => input(raft));
 
@@ -318,7 +318,7 @@ internal sealed class Replica : IReplicatedLogHost
 
     private PeerSession SessionWith(ReplicaId peer) => _actor.Peers.Sessions.GetValueOrDefault(peer.Node);
 
-    private void OnPeersSeen(PeersSeen seen)
+    private void OnPeersSeen(PeerLiveness seen)
     {
         var before = _actor.Peers.Sessions;
         _actor.Peers = seen;
@@ -340,7 +340,7 @@ internal sealed class Replica : IReplicatedLogHost
 
     /// <summary>Produce path 6/8 (c): checks the peer session, and passes the message to Raft through <see cref="ReplicatedLog.Step"/>.
     /// Next: <see cref="ReplicatedLog.AppendReceived"/>.</summary>
-    private void OnPeerMessage(ReplicaMail received)
+    private void OnPeerMessage(ReplicaEnvelope received)
     {
         State.BeforeRaftInput();
         if (Raft.IsBusy || received.Session != SessionWith(received.Message.From) || received.Session == PeerSession.None
@@ -357,7 +357,7 @@ internal sealed class Replica : IReplicatedLogHost
         State.OnPeerMessage(received);
 
         var leaderStart = Tier.LimitDeletion(Offset.Min(new Offset(received.LogStart), Log.Offsets.HighWatermark));
-        if (!Raft.IsBusy && Raft.IsOfLeader(received.Message) && leaderStart > Log.Offsets.Start)
+        if (!Raft.IsBusy && Raft.IsFromLeader(received.Message) && leaderStart > Log.Offsets.Start)
         {
             Raft.DeleteBefore(leaderStart);
             if (leaderStart == Log.Offsets.End)

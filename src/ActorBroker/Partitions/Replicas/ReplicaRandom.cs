@@ -5,7 +5,7 @@ namespace ActorBroker.Partitions.Replicas;
 /// <summary>The random source of election timeouts. Its seed differs between the replicas of a group, and is the same at each start.</summary>
 internal static class ReplicaRandom
 {
-    public static Random Of(PartitionIdentity identity) =>
+    public static Random Of(PartitionContext identity) =>
 #pragma warning disable RS0030 // seeded by the replica's name
         new(BitConverter.ToInt32(identity.TopicId.ToByteArray()) ^ (identity.Name.Partition * 7919) ^ (identity.Node.Value * 104_729));
 

@@ -25,10 +25,10 @@ internal sealed record ReplicaStart(HardState? State, int Incarnation)
     public string? Remark { get; private init; }
 
     /// <param name="stored">The recovered hard state; null if none.</param>
-    public static ReplicaStart Of(Assign assign, NodeId self, ReplicaState? stored, bool hasLog, DateTimeOffset now)
+    public static ReplicaStart Of(ReplicaAssignment assign, NodeId self, ReplicaState? stored, bool hasLog, DateTimeOffset now)
     {
         var replicas = assign.Replicas.Select(node => new ReplicaId(node.Value)).ToArray();
-        if (assign.Move is { } move && move.To == self && GroupPlan.IdOf(move).Incarnation is var incarnation && stored?.Incarnation != incarnation)
+        if (assign.Move is { } move && move.To == self && MembershipPlanner.IdOf(move).Incarnation is var incarnation && stored?.Incarnation != incarnation)
         {
             // A reassignment's target starts as a new member and discards any local state. The leader sends it the rest.
             return new(HardState.New(new Raft.Membership(replicas.Where(replica => replica.Node != self.Value))), incarnation) { MustDelete = true };
@@ -66,11 +66,11 @@ internal sealed record ReplicaStart(HardState? State, int Incarnation)
             return new(HardState.Appointed(new Raft.Membership(replicas), assign.EpochMin.Value, first), 0) { Appointed = first };
         }
 
-        if (assign.Passivated is { IsNew: true, Epoch: var told } && !hasLog)
+        if (assign.Passivated is { IsNew: true, Epoch: var announced } && !hasLog)
         {
             // This node led the partition as its only replica and it is unused, so no other node has any of its data.
             var only = new ReplicaId(self.Value);
-            return new(HardState.Appointed(new Raft.Membership([only]), told.Value, only), 0) { Appointed = only };
+            return new(HardState.Appointed(new Raft.Membership([only]), announced.Value, only), 0) { Appointed = only };
         }
 
         return hasLog || !assign.HasFirstReplicas ? Lost

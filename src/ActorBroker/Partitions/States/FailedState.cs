@@ -84,13 +84,13 @@ internal sealed class FailedState : IPartitionState
             case SpaceTick tick when tick == _spaceTick:
                 OnSpaceTick();
                 return true;
-            case Assign assignment when _awaitsAssignment:
+            case ReplicaAssignment assignment when _awaitsAssignment:
                 _actor.RecoverAgain(assignment, _wasCompacting);
                 return true;
             case ReplicaTick when _actor.HasPeers:
                 OnTick();
                 return true;
-            case ReplicaMail received when _actor.HasPeers:
+            case ReplicaEnvelope received when _actor.HasPeers:
                 received.Records?.Dispose();
                 OnPeerMessage(received.Message);
                 return true;
@@ -103,7 +103,7 @@ internal sealed class FailedState : IPartitionState
     {
         if (_readable is { } leader)
         {
-            _actor.Identity.Figures.Show(leader.Replica.Log);
+            _actor.Identity.Metrics.Show(leader.Replica.Log);
         }
     }
 

@@ -23,7 +23,7 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
     private int _excludedTicks;
 
     /// <summary>Null while no leader is known.</summary>
-    private FollowerRole? _reads;
+    private FollowerFetchReader? _reads;
 
     public Replica Replica => replica;
 
@@ -33,7 +33,7 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
 
     private ReplicatedLog Raft => replica.Raft;
 
-    private PartitionIdentity Identity => actor.Identity;
+    private PartitionContext Identity => actor.Identity;
 
     public bool Handle(object message, IActorRef sender)
     {
@@ -80,7 +80,7 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
         _reads?.Advance();
     }
 
-    public void OnPeerMessage(ReplicaMail received)
+    public void OnPeerMessage(ReplicaEnvelope received)
     {
         if (received.Message is TimeoutNow transfer)
         {
@@ -115,7 +115,7 @@ internal sealed class FollowerState(PartitionActor actor, Replica replica, NodeI
         if (leader != NodeId.None)
         {
             _lastLeader = leader;
-            _reads = new FollowerRole(Raft, replica.Log, replica.Tier, epoch, Identity, actor.ActorContext.Self);
+            _reads = new FollowerFetchReader(Raft, replica.Log, replica.Tier, epoch, Identity, actor.ActorContext.Self);
         }
 
         actor.TellHost(new FollowerBegun(epoch, leader));

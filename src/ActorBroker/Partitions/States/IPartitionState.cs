@@ -39,7 +39,7 @@ internal interface IActiveState : IPartitionState
     void AfterRaftInput();
 
     /// <summary>Sees a peer's message after Raft has processed it.</summary>
-    void OnPeerMessage(ReplicaMail received);
+    void OnPeerMessage(ReplicaEnvelope received);
 
     void OnTick();
 }

@@ -11,7 +11,7 @@ using Akka.Actor;
 
 namespace ActorBroker.Partitions.States;
 
-/// <summary>The replica leads, for one epoch. It serves clients through <see cref="LeaderRole"/>, tracks the ISR and carries out
+/// <summary>The replica leads, for one epoch. It serves clients through <see cref="LeaderRequestHandler"/>, tracks the ISR and carries out
 /// reassignments.</summary>
 internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActiveState
 {
@@ -19,10 +19,10 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
 
     public Replica Replica => replica;
 
-    public LeaderRole Role { get; } =
+    public LeaderRequestHandler Role { get; } =
         new(replica.Raft, replica.Log, replica.Tier, replica.Flushes, actor.Identity, actor.Topic, actor.ActorContext.Self);
 
-    public InSyncReplicas InSync { get; } = new(replica.Raft, actor.Identity.Figures);
+    public InSyncReplicas InSync { get; } = new(replica.Raft, actor.Identity.Metrics);
 
     public bool NeedsTicks => !InSync.IsSettled || Assignment.Move is not null || CouldPreferredLead;
 
@@ -30,9 +30,9 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
 
     private ReplicatedLog Raft => replica.Raft;
 
-    private Assign Assignment => replica.Assignment;
+    private ReplicaAssignment Assignment => replica.Assignment;
 
-    private PartitionIdentity Identity => actor.Identity;
+    private PartitionContext Identity => actor.Identity;
 
     /// <summary>Another replica is the preferred leader, and is in sync.</summary>
     private bool CouldPreferredLead =>
@@ -56,8 +56,8 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
             case AbandonFetch abandon:
                 Role.Readers.OnAbandonFetch(abandon, sender);
                 return true;
-            case RoomFree:
-                Role.Readers.OnRoomFree();
+            case MemoryAvailable:
+                Role.Readers.OnMemoryAvailable();
                 return true;
             case FindOffset find:
                 Role.OnFindOffset(find, sender);
@@ -110,7 +110,7 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
         return actor.Enter(new FollowerState(actor, replica, lastLeader: Identity.Node));
     }
 
-    public void OnPeerMessage(ReplicaMail received)
+    public void OnPeerMessage(ReplicaEnvelope received)
     {
         Role.OnFollowerStart(received.Message.From, received.LogStart);
         if (received.Message is AppendResponse response)
@@ -155,7 +155,7 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
     }
 
     private bool RefuseWhileRestoring(object message, IActorRef sender) =>
-        Role.Tiering is { ServesClients: false } && message is not ReplicaMail
+        Role.Tiering is { ServesClients: false } && message is not ReplicaEnvelope
         && Refusals.Refuse(message, sender, actor.ActorContext.Self, AppendError.NotLeader, FetchError.NotLeader);
 
     private bool HandleWrite(object message, IActorRef sender)
@@ -199,12 +199,12 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
                 actor.TryClose(CloseForResume);
                 actor.Stop();
                 return true;
-            case Assign { IsGroup: true } assignment:
+            case ReplicaAssignment { IsGroup: true } assignment:
                 // Followers cannot confirm leadership in a term that may have been resumed, so the group grows in a new one.
                 Role.Close();
                 actor.Reopen(assignment, replica.Encode(Raft.HardState));
                 return true;
-            case Assign { IsLeftAlone: true } assignment when assignment.EpochMin >= Role.Epoch:
+            case ReplicaAssignment { IsLeftAlone: true } assignment when assignment.EpochMin >= Role.Epoch:
                 // An unclean election has chosen this replica before it knew of any peers. The metadata waits for a higher epoch.
                 Role.Close();
                 actor.Reopen(assignment);
@@ -231,7 +231,7 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
 
     /// <summary>The target joins the ISR when its reassignment ends, so it must be confirmed by then.</summary>
     private bool HasArrived(PartitionMove move) =>
-        move.To == NodeId.None || move.To == Identity.Node || InSync.Confirmations.IsConfirmed(GroupPlan.IdOf(move));
+        move.To == NodeId.None || move.To == Identity.Node || InSync.Confirmations.IsConfirmed(MembershipPlanner.IdOf(move));
 
     /// <summary>Takes one step towards the membership in the metadata. A step is repeated on each tick until it has taken effect.</summary>
     private void AdvanceReassignment()
@@ -241,16 +241,16 @@ internal sealed class LeaderState(PartitionActor actor, Replica replica) : IActi
             return;
         }
 
-        var (kind, change) = GroupPlan.Next(Raft.Membership, Raft.Self, Assignment.Replicas, move);
+        var (kind, change) = MembershipPlanner.Next(Raft.Membership, Raft.Self, Assignment.Replicas, move);
         switch (kind)
         {
-            case GroupPlan.StepKind.Change:
+            case MembershipPlanner.StepKind.Change:
                 replica.Drive(change, static (raft, change) => raft.Change(change));
                 break;
-            case GroupPlan.StepKind.HandOver:
+            case MembershipPlanner.StepKind.Transfer:
                 replica.TransferLeadership(to: null);
                 break;
-            case GroupPlan.StepKind.Done when Raft.IsMembershipCommitted && replica.Ticks % ReassignmentReportTicks == 0 && HasArrived(move):
+            case MembershipPlanner.StepKind.Done when Raft.IsMembershipCommitted && replica.Ticks % ReassignmentReportTicks == 0 && HasArrived(move):
                 actor.TellHost(new GroupChanged(move.Number, Identity.TopicId, Identity.Name.Partition, Raft.Epoch));
                 break;
             default:

@@ -18,7 +18,7 @@ internal sealed class LostRecordsGate(PartitionActor actor)
 
     /// <param name="isLost">The replica's own state shows that it had records which its log lacks.</param>
     /// <param name="isIncomplete">The replica has no log, or less than it had.</param>
-    public bool MustWait(Assign assignment, bool isLost, bool isIncomplete)
+    public bool MustWait(ReplicaAssignment assignment, bool isLost, bool isIncomplete)
     {
         var awaitsOperator = assignment.MayHaveLostRecords && isIncomplete;
         var awaitsMetadata = isLost && assignment is { IsEmptied: false, IsLeftAlone: false }

@@ -20,7 +20,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
 {
     private readonly LostRecordsGate _gate = new(actor);
     private PartitionLog? _opened;
-    private Assign? _afterCleaner;
+    private ReplicaAssignment? _afterCleaner;
     private int _lostTicks;
 
     /// <summary>The replica was the only voter and led a moment ago, so there is no other leader to wait for.</summary>
@@ -29,7 +29,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     /// <summary>Set if the recovered state is that of a passivated replica.</summary>
     public ReplicaSummary? Summary { get; init; }
 
-    private PartitionIdentity Identity => actor.Identity;
+    private PartitionContext Identity => actor.Identity;
 
     public bool Handle(object message, IActorRef sender)
     {
@@ -43,7 +43,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
             case not (BeginCleaning or CleanedStep or CleaningFailed or ClosePartition or DeletePartition) when _afterCleaner is not null:
                 actor.Stash.Stash();
                 return true;
-            case Assign assignment:
+            case ReplicaAssignment assignment:
                 Start(assignment);
                 return true;
             case ReplicaTick when _gate.IsWaiting:
@@ -60,7 +60,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     public void Abandon(AppendError append, FetchError fetch) => _opened?.Dispose();
 
     /// <summary>Opening a log deletes unfinished compaction files, so the cleaner has to stop writing them first.</summary>
-    public void Restart(Assign assignment, bool wasCompacting)
+    public void Restart(ReplicaAssignment assignment, bool wasCompacting)
     {
         if (wasCompacting)
         {
@@ -73,7 +73,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         }
     }
 
-    private void Start(Assign assignment)
+    private void Start(ReplicaAssignment assignment)
     {
         actor.HasPeers = assignment.IsGroup;
         if (actor.HasPeers)
@@ -87,7 +87,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     }
 
     /// <summary>The replica's own vote is the majority, so it leads as soon as its term is durable.</summary>
-    private void StartAlone(Assign assignment)
+    private void StartAlone(ReplicaAssignment assignment)
     {
         // The log is created before the first term is stored.
         var hadRecords = assignment.Passivated is { IsNew: false } before ? before.End > Offset.Zero : actor.DurableTerm > 0;
@@ -126,7 +126,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     }
 
     /// <summary>A term survives passivation only if the log is unchanged: nothing that clients saw in that term may be missing.</summary>
-    private bool MayResumeTerm(Assign assignment, PartitionLog log)
+    private bool MayResumeTerm(ReplicaAssignment assignment, PartitionLog log)
     {
         if (assignment.Passivated is not { IsNew: false } before)
         {
@@ -144,7 +144,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         return isUnchanged;
     }
 
-    private int NextTerm(Assign assignment, LeaderEpoch logEpoch)
+    private int NextTerm(ReplicaAssignment assignment, LeaderEpoch logEpoch)
     {
         // The host announces the first term of an unused partition without activating it.
         if (assignment.Passivated is { IsNew: true, Epoch.Value: var announced }
@@ -156,7 +156,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
         return checked(Math.Max(Math.Max(actor.DurableTerm, logEpoch.Value), assignment.EpochMin.Value) + 1);
     }
 
-    private void StartWithPeers(Assign assignment)
+    private void StartWithPeers(ReplicaAssignment assignment)
     {
         var (files, now) = (Identity.Storage.Files, Identity.Storage.Clock.GetUtcNow());
         var hasLog = Summary is { IsEmpty: true } || files.FolderExists(Identity.Folder);
@@ -203,7 +203,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
             || (!state.Power.MayLackTail && Identity.Settings.IdleTimeout is not null && !TopicNames.IsInternal(Identity.Name.Topic)));
 
     /// <summary>Replaces the summary in the journal before the log can change. That also keeps a restarted actor from resuming.</summary>
-    private void Activate(Assign assignment, ReplicaStart start, ReplicaSummary summary)
+    private void Activate(ReplicaAssignment assignment, ReplicaStart start, ReplicaSummary summary)
     {
         var log = OpenLog();
         var (isUnchanged, isShorter) = (log.Offsets.End == summary.Log.End, log.Offsets.End < summary.Log.End);
@@ -227,7 +227,7 @@ internal sealed class RecoveringState(PartitionActor actor, ReplicaState? stored
     }
 
     /// <param name="storedBoot">The machine's boot id when the hard state was written.</param>
-    private void Join(Assign assignment, ReplicaStart start, HardState state, string? storedBoot)
+    private void Join(ReplicaAssignment assignment, ReplicaStart start, HardState state, string? storedBoot)
     {
         var log = OpenLog();
         var boot = Identity.Storage.Files.Boot;

@@ -16,7 +16,7 @@ internal sealed class RemoteCompaction(ManifestEditor editor, TopicSettings topi
     private bool _isChanged;
 
     /// <summary>Writes the new segments, and leaves the manifest to <see cref="CompactedPrefix.ApplyAsync"/>.</summary>
-    /// <param name="localCleanEnd">See <see cref="Maintenance.LogUpkeep.LocalCleanEnd"/>.</param>
+    /// <param name="localCleanEnd">See <see cref="Maintenance.LogMaintenance.LocalCleanEnd"/>.</param>
     public async Task<CompactedPrefix> RunAsync(long keptFrom, long localCleanEnd)
     {
         await editor.LoadAsync();

@@ -10,7 +10,7 @@ namespace ActorBroker.Partitions.Tiering;
 /// <summary>Answers the requests that need the object store, without holding up the partition's actor.</summary>
 /// <remarks>Each request takes what it needs of the log while in the actor, and later replies from the thread pool, exactly once.</remarks>
 internal sealed class RemoteRequests(
-    TieredLog tier, RemoteObjects objects, LostObjects lost, PartitionLog log, PartitionIdentity identity, ILoggingAdapter logger)
+    TieredLog tier, RemoteObjects objects, LostObjects lost, PartitionLog log, PartitionContext identity, ILoggingAdapter logger)
     : IDisposable
 {
     /// <summary>Kafka's remote.fetch.max.wait.ms. The download continues, and the consumer's next fetch finds it in the cache.</summary>
@@ -62,7 +62,7 @@ internal sealed class RemoteRequests(
                 : fetch.DelayedRecords == 0 ? OwnRecords.Without(read.Batches!)
                 : CopiedBatches.WithDelayed(
                     read.Batches!, empty.HighWatermark, offset => offset < localStart ? reader.Manifest.EpochAt(offset) : localEpoch);
-            identity.Figures.Traffic.Read(read.Next - fetch.From, batches?.Length ?? 0);
+            identity.Metrics.Traffic.Read(read.Next - fetch.From, batches?.Length ?? 0);
             return empty with
             {
                 Batches = batches,
@@ -215,7 +215,7 @@ internal sealed class RemoteRequests(
             logger.Log(isLoss ? LogLevel.ErrorLevel : LogLevel.WarningLevel, cause is IOException ? null : cause,
                 "{0}: cannot read {1} from the object store: {2}{3}{4}",
                 identity.Name, from == Offset.None ? "records" : $"offset {from}", cause.Message.TrimEnd('.'),
-                remedy, LogGate.More(held));
+                remedy, LogRateLimiter.More(held));
         }
 
         return isLoss ? FetchError.RemoteDataLost : FetchError.DiskFailed;

@@ -21,7 +21,7 @@ internal sealed class TierLeader : IDisposable
 
     private readonly PartitionActor _actor;
     private readonly Replica _replica;
-    private readonly LeaderRole _role;
+    private readonly LeaderRequestHandler _role;
     private readonly CancellationTokenSource _stopped = new();
     private readonly UploadSchedule _schedule;
     private readonly ManifestJobs _jobs;
@@ -32,7 +32,7 @@ internal sealed class TierLeader : IDisposable
     private Offset _wantedStart;
     private ICancelable? _tick;
 
-    public TierLeader(PartitionActor actor, Replica replica, LeaderRole role)
+    public TierLeader(PartitionActor actor, Replica replica, LeaderRequestHandler role)
     {
         (_actor, _replica, _role) = (actor, replica, role);
         _schedule = new UploadSchedule(Log, actor.Identity.Storage.Clock, isUrgent: Log.LastStable > Uploaded);

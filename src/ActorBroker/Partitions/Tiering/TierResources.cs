@@ -26,10 +26,10 @@ internal sealed class TierResources(int uploadsMax, CleanerSettings cleaning, Ti
 
     public CleanerSettings Cleaning => cleaning;
 
-    public LogGate Warnings { get; } = new(clock, TimeSpan.FromMinutes(1), 5);
+    public LogRateLimiter Warnings { get; } = new(clock, TimeSpan.FromMinutes(1), 5);
 
     /// <summary>Separate, so that an outage does not hide the name of a damaged object.</summary>
-    public LogGate Losses { get; } = new(clock, TimeSpan.FromMinutes(1), 5);
+    public LogRateLimiter Losses { get; } = new(clock, TimeSpan.FromMinutes(1), 5);
 
     /// <summary>Runs work on the thread pool once the gate admits it.</summary>
     public static async Task<T> RunAsync<T>(SemaphoreSlim gate, Func<Task<T>> work, CancellationToken cancel)

@@ -12,19 +12,19 @@ internal sealed class TieredLog
     public const string FileName = "remote.checkpoint";
 
     private readonly PartitionLog _log;
-    private readonly PartitionIdentity _identity;
+    private readonly PartitionContext _identity;
     private readonly ILoggingAdapter _logger;
     private volatile RemoteRoot? _root;
     private RemoteRequests? _requests;
 
     /// <exception cref="LogCorruptException">The root is damaged. Without it the remote records would silently disappear.</exception>
-    public TieredLog(PartitionLog log, PartitionIdentity identity, ILoggingAdapter logger)
+    public TieredLog(PartitionLog log, PartitionContext identity, ILoggingAdapter logger)
     {
         (_log, _identity, _logger) = (log, identity, logger);
         if (identity.Storage.Files.FileExists(FilePath) && (Encoded = identity.Storage.Files.ReadAll(FilePath)) is not null)
         {
             _root = RemoteRoot.Decode(Encoded) ?? throw new LogCorruptException(FilePath, 0, "the state of the remote tier is damaged");
-            identity.Figures.RemoteBytes = _root.Summary.Bytes;
+            identity.Metrics.RemoteBytes = _root.Summary.Bytes;
         }
     }
 
@@ -62,12 +62,12 @@ internal sealed class TieredLog
         var encoded = root.Encode();
         _identity.Storage.Files.Replace(FilePath, encoded);
         (_root, Encoded) = (root, encoded);
-        _identity.Figures.RemoteBytes = root.Summary.Bytes;
+        _identity.Metrics.RemoteBytes = root.Summary.Bytes;
     }
 
     /// <summary>Stores a leader's root. This must precede its Raft message, whose entries commit that root.</summary>
     /// <returns>False if the root is damaged, and the message must be dropped.</returns>
-    public bool TryAccept(ReplicaMail received, int epoch)
+    public bool TryAccept(ReplicaEnvelope received, int epoch)
     {
         if (received.RemoteRoot is not { } bytes || received.Message.Epoch < epoch || bytes.AsSpan().SequenceEqual(Encoded))
         {

@@ -44,7 +44,7 @@ public sealed class AccessBook
         }
 
         var isAllowed = false;
-        foreach (var rule in About(resource, name))
+        foreach (var rule in Matching(resource, name))
         {
             if (!rule.IsAbout(principal, host))
             {
@@ -74,6 +74,6 @@ public sealed class AccessBook
         other is { IsPrefix: false, Name: AccessRule.Everything }
         || (rule is not { IsPrefix: false, Name: AccessRule.Everything } && (other.IsPrefix ? other.Names(rule.Name) : !rule.IsPrefix && other.Name == rule.Name));
 
-    private IEnumerable<AccessRule> About(ResourceKind resource, string name) =>
+    private IEnumerable<AccessRule> Matching(ResourceKind resource, string name) =>
         _named[(resource, name)].Concat(_named[(resource, AccessRule.Everything)]).Concat(_prefixed[resource].Where(rule => rule.Names(name)));
 }

@@ -6,5 +6,5 @@ namespace ActorBroker.Security.Access;
 internal static class ReservedNames
 {
     public static bool Has(ResourceKind resource, string name) =>
-        name.StartsWith(OwnNames.ConnectPrefix, StringComparison.Ordinal) || (resource == ResourceKind.Topic && name == OwnNames.Schemas);
+        name.StartsWith(InternalNames.ConnectPrefix, StringComparison.Ordinal) || (resource == ResourceKind.Topic && name == InternalNames.Schemas);
 }

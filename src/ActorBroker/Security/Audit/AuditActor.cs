@@ -13,7 +13,7 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
 {
     private const int FileBytesMax = 64 * ByteSizes.MiB;
     private const int FilesMax = 10;
-    private static readonly TimeSpan TellAgainAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private readonly ILogFiles _files;
     private readonly string _folder;
@@ -36,10 +36,10 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
                 _write?.Invoke(new Produce(topic, null, line));
             }
         });
-        Receive<AuditDoor>(opened => _write = opened.Write);
+        Receive<SetAuditWriter>(opened => _write = opened.Write);
         Receive<Produced>(_ => { });
-        Receive<Told>(_ => { });
-        Receive<ProduceFailed>(failed => Tell($"topic {topic}: {failed.Reason}"));
+        Receive<WarningIntervalOver>(_ => { });
+        Receive<ProduceFailed>(failed => Warn($"topic {topic}: {failed.Reason}"));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -52,18 +52,18 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
         {
             if (_file is null || _file.Length + line.Length > FileBytesMax)
             {
-                Begin(now);
+                Roll(now);
             }
 
             _file!.Write(line, _file.Length);
         }
         catch (LogIOException cause)
         {
-            Tell(cause.Message);
+            Warn(cause.Message);
         }
     }
 
-    private void Begin(DateTimeOffset now)
+    private void Roll(DateTimeOffset now)
     {
         Close();
         _files.CreateFolder(_folder);
@@ -92,17 +92,17 @@ internal sealed class AuditActor : ReceiveActor, IWithTimers
     }
 
     /// <summary>Logs a warning, at most once a minute.</summary>
-    private void Tell(string problem)
+    private void Warn(string problem)
     {
-        if (!Timers.IsTimerActive(nameof(Tell)))
+        if (!Timers.IsTimerActive(nameof(Warn)))
         {
             _log.Warning("The audit log lacks entries: {0}", problem);
-            Timers.StartSingleTimer(nameof(Tell), new Told(), TellAgainAfter);
+            Timers.StartSingleTimer(nameof(Warn), new WarningIntervalOver(), WarningInterval);
         }
     }
 
-    private sealed record Told;
+    private sealed record WarningIntervalOver;
 }
 
 /// <summary>Gives an <see cref="AuditActor"/> the function that writes to its topic.</summary>
-internal sealed record AuditDoor(Action<Produce> Write);
+internal sealed record SetAuditWriter(Action<Produce> Write);

@@ -4,7 +4,7 @@ namespace ActorBroker.Security.Audit;
 
 /// <summary>One audited action: its user, origin and outcome. It contains no secrets and no record data.</summary>
 /// <param name="ClientId">The client ID, if any.</param>
-/// <param name="Action">The kind of a request, or <c>Login</c>.</param>
+/// <param name="Action">The kind of a request, or <c>Authentication</c>.</param>
 /// <param name="What">The affected resources.</param>
 /// <param name="Refusal">Why the action was denied, or null if it was allowed.</param>
 /// <param name="Missing">The number of earlier entries dropped because of a full backlog or the rate limit on denials.</param>

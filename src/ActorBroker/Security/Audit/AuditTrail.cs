@@ -10,18 +10,18 @@ namespace ActorBroker.Security.Audit;
 internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
 {
     /// <summary>The action for authentication. If it is denied, the user is only a claimed name.</summary>
-    public const string Login = "Login";
+    public const string Authentication = "Login";
 
     /// <summary>The action for a client that is rejected before any of its requests is processed.</summary>
     public const string Connect = "Connect";
 
     private const int WaitingMax = 10_000;
-    private const int LettersMax = 250;
+    private const int LengthMax = 250;
 
     // Denials are rate-limited so that they cannot flood the log: by address for unauthenticated clients, and separately by name for users.
-    private readonly LogGate _strangers = Gate(clock);
-    private readonly LogGate _users = Gate(clock);
-    private readonly LogGate _repeatedLogins = Gate(clock);
+    private readonly LogRateLimiter _unauthenticated = Gate(clock);
+    private readonly LogRateLimiter _users = Gate(clock);
+    private readonly LogRateLimiter _repeatedAuthentications = Gate(clock);
     private readonly Backlog _waiting = new(WaitingMax);
 
     /// <summary>How many changes can safely be audited now: 0 to 5,000. The rest of the backlog is left for concurrent entries.</summary>
@@ -30,8 +30,8 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
     public void Add(string user, string address, string? clientId, string action, string what, string? refusal = null)
     {
         var held = 0L;
-        var isUnauthenticated = action == Login || user == ClientRights.Anonymous;
-        var (limiter, source) = isUnauthenticated ? (_strangers, address) : (_users, user);
+        var isUnauthenticated = action == Authentication || user == ClientPermissions.Anonymous;
+        var (limiter, source) = isUnauthenticated ? (_unauthenticated, address) : (_users, user);
         if (refusal is not null && !limiter.TryPass(out held, source))
         {
             return;
@@ -44,22 +44,22 @@ internal sealed class AuditTrail(IActorRef writer, int node, TimeProvider clock)
         }
 
         writer.Tell(new WriteAudit(this, new AuditEntry(
-            clock.GetUtcNow(), node, Words.Cut(user, LettersMax), address, clientId is null ? null : Words.Cut(clientId, LettersMax), action, Words.Cut(what, 4 * LettersMax),
-            refusal is null ? null : Words.Cut(refusal, 2 * LettersMax), (int)_waiting.TakeMissing())), ActorRefs.NoSender);
+            clock.GetUtcNow(), node, Words.Cut(user, LengthMax), address, clientId is null ? null : Words.Cut(clientId, LengthMax), action, Words.Cut(what, 4 * LengthMax),
+            refusal is null ? null : Words.Cut(refusal, 2 * LengthMax), (int)_waiting.TakeMissing())), ActorRefs.NoSender);
     }
 
     /// <summary>Audits per-request authentication. Identical entries are written once a minute.</summary>
-    public void AddRepeatedLogin(string user, string address, string clientId, string how)
+    public void AddRepeatedAuthentication(string user, string address, string clientId, string how)
     {
-        if (_repeatedLogins.TryPass(out _, user, subject: (user, address, clientId, how)))
+        if (_repeatedAuthentications.TryPass(out _, user, subject: (user, address, clientId, how)))
         {
-            Add(user, address, clientId, Login, how);
+            Add(user, address, clientId, Authentication, how);
         }
     }
 
     public void OnWritten() => _waiting.Remove();
 
-    private static LogGate Gate(TimeProvider clock) => new(clock, TimeSpan.FromMinutes(1), linesMax: 2000, sourceLinesMax: 200);
+    private static LogRateLimiter Gate(TimeProvider clock) => new(clock, TimeSpan.FromMinutes(1), linesMax: 2000, sourceLinesMax: 200);
 }
 
 /// <summary>Command to an <see cref="AuditActor"/>.</summary>

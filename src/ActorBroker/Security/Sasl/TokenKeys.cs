@@ -12,32 +12,32 @@ internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Act
     private static readonly TimeSpan AgeMin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan AgeMax = TimeSpan.FromHours(1);
 
-    private Look? _last;
+    private Download? _last;
 
-    /// <param name="isNew">Requests a refresh, because no cached key matched.</param>
+    /// <param name="refresh">Requests a refresh, because no cached key matched.</param>
     /// <returns>An empty list if the keys are unavailable.</returns>
-    public Task<IReadOnlyList<SecurityKey>> GetAsync(bool isNew)
+    public Task<IReadOnlyList<SecurityKey>> GetAsync(bool refresh)
     {
         var last = Volatile.Read(ref _last);
-        if (last is not null && (!last.Keys.IsCompleted || clock.GetElapsedTime(last.At) < (isNew || last.Keys.Result.Count == 0 ? AgeMin : AgeMax)))
+        if (last is not null && (!last.Keys.IsCompleted || clock.GetElapsedTime(last.At) < (refresh || last.Keys.Result.Count == 0 ? AgeMin : AgeMax)))
         {
             return last.Keys;
         }
 
         var done = new TaskCompletionSource<IReadOnlyList<SecurityKey>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var look = new Look(clock.GetTimestamp(), done.Task);
-        var other = Interlocked.CompareExchange(ref _last, look, last);
+        var download = new Download(clock.GetTimestamp(), done.Task);
+        var other = Interlocked.CompareExchange(ref _last, download, last);
         if (other != last)
         {
             return other!.Keys;
         }
 
         _ = ReadAsync(last, done);
-        return look.Keys;
+        return download.Keys;
     }
 
     /// <summary>Keeps the previous keys while the issuer is unreachable.</summary>
-    private async Task ReadAsync(Look? before, TaskCompletionSource<IReadOnlyList<SecurityKey>> done)
+    private async Task ReadAsync(Download? before, TaskCompletionSource<IReadOnlyList<SecurityKey>> done)
     {
         IReadOnlyList<SecurityKey> keys;
         string? problem;
@@ -56,5 +56,5 @@ internal sealed class TokenKeys(Func<Task<string>> read, TimeProvider clock, Act
         done.SetResult(keys);
     }
 
-    private sealed record Look(long At, Task<IReadOnlyList<SecurityKey>> Keys);
+    private sealed record Download(long At, Task<IReadOnlyList<SecurityKey>> Keys);
 }

@@ -14,10 +14,10 @@ internal sealed class UserDirectory(Func<string, IReadOnlyList<ScramCredential>>
     public ScramCredential Find(string user, ScramMechanism mechanism) => find(user).FirstOrDefault(each => each.Mechanism == mechanism) ?? Decoy(user, mechanism);
 
     /// <summary>Returns the user's credential if the password is correct, otherwise null.</summary>
-    public ScramCredential? Recognize(string user, string password)
+    public ScramCredential? Verify(string user, string password)
     {
-        var kept = find(user) is [var known, ..] ? known : Decoy(user, ScramMechanism.Sha256);
-        return kept.Matches(password) ? kept : null;
+        var credential = find(user) is [var known, ..] ? known : Decoy(user, ScramMechanism.Sha256);
+        return credential.Matches(password) ? credential : null;
     }
 
     /// <summary>Whether the user still has the credential that a session authenticated with.</summary>

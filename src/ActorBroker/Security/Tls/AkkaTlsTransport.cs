@@ -16,21 +16,21 @@ internal sealed class AkkaTlsTransport : Transport
     private const string TcpTransport = "Akka.Remote.Transport.DotNetty.TcpTransport, Akka.Remote";
 
     private const string Small = $$"""
-        {{SmallSystem.Settings}}
+        {{AuxiliarySystem.Settings}}
         akka { loggers = [], stdout-loglevel = OFF, scheduler.tick-duration = 500ms }
         """;
 
-    private readonly ActorSystem _standIn;
+    private readonly ActorSystem _transportSystem;
     private readonly Transport _tcp;
 
     public AkkaTlsTransport(ActorSystem system, Config config)
     {
         (System, Config) = (system, config);
         var small = ConfigurationFactory.ParseString($"{Small}\nakka.loglevel = {system.Settings.LogLevel}");
-        _standIn = ActorSystem.Create(system.Name, system.Settings.Setup.And(BootstrapSetup.Create().WithConfig(small)));
-        _ = system.WhenTerminated.ContinueWith(_ => _standIn.Terminate(), TaskScheduler.Default);
-        _standIn.EventStream.Subscribe(_standIn.ActorOf(Props.Create(() => new LogRelayActor(system.EventStream))), typeof(LogEvent));
-        _tcp = (Transport)Activator.CreateInstance(Type.GetType(TcpTransport, throwOnError: true)!, _standIn, config)!;
+        _transportSystem = ActorSystem.Create(system.Name, system.Settings.Setup.And(BootstrapSetup.Create().WithConfig(small)));
+        _ = system.WhenTerminated.ContinueWith(_ => _transportSystem.Terminate(), TaskScheduler.Default);
+        _transportSystem.EventStream.Subscribe(_transportSystem.ActorOf(Props.Create(() => new LogRelayActor(system.EventStream))), typeof(LogEvent));
+        _tcp = (Transport)Activator.CreateInstance(Type.GetType(TcpTransport, throwOnError: true)!, _transportSystem, config)!;
         (SchemeIdentifier, MaximumPayloadBytes) = (_tcp.SchemeIdentifier, _tcp.MaximumPayloadBytes);
     }
 

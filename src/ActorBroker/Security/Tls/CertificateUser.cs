@@ -69,5 +69,5 @@ internal static class CertificateNames
     private static string NameOf(Oid type) => type.FriendlyName is { Length: > 0 and <= 6 } name ? name : type.Value!;
 
     /// <summary>RFC 4514, 2.4.</summary>
-    private static string Escape(string value) => string.Concat(value.Select(letter => Escaped.Contains(letter, StringComparison.Ordinal) ? $"\\{letter}" : letter.ToString()));
+    private static string Escape(string value) => string.Concat(value.Select(character => Escaped.Contains(character, StringComparison.Ordinal) ? $"\\{character}" : character.ToString()));
 }

@@ -10,11 +10,11 @@ namespace ActorBroker.Security.Tls;
 /// <remarks>Thread-safe. Existing connections are not affected by a reload.</remarks>
 internal sealed class NodeCertificates
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReloadInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>How long before expiry the daily warning starts.</summary>
-    private static readonly TimeSpan ToldBefore = TimeSpan.FromDays(21);
-    private static readonly TimeSpan ToldEvery = TimeSpan.FromDays(1);
+    private static readonly TimeSpan ExpiryWarningPeriod = TimeSpan.FromDays(21);
+    private static readonly TimeSpan ExpiryWarningInterval = TimeSpan.FromDays(1);
 
     /// <summary>id-kp-serverAuth (RFC 5280, 4.2.1.12).</summary>
     private const string ServerUse = "1.3.6.1.5.5.7.3.1";
@@ -24,15 +24,15 @@ internal sealed class NodeCertificates
     private readonly Action<string> _warn;
     private CertificateFiles _files;
     private string _stamp;
-    private long _lookedAt;
-    private DateTimeOffset _toldAt;
+    private long _checkedAt;
+    private DateTimeOffset _warnedAt;
 
     /// <param name="warn">Receives warnings, such as a failed reload. The node then keeps its previous certificate.</param>
     /// <exception cref="CertificateException">The files are unusable at startup.</exception>
     public NodeCertificates(TlsSettings settings, TimeProvider clock, Action<string> warn)
     {
         (_settings, _clock, _warn) = (settings, clock, warn);
-        (_stamp, _lookedAt) = (Stamp(), clock.GetTimestamp());
+        (_stamp, _checkedAt) = (Stamp(), clock.GetTimestamp());
         _files = CertificateFiles.Read(settings);
     }
 
@@ -103,9 +103,9 @@ internal sealed class NodeCertificates
     /// <summary>Warns about a certificate that expires soon or that other nodes will reject, without waiting for a connection.</summary>
     public void WarnAtStart()
     {
-        _toldAt = default;    // an earlier warning had no log to go to
+        _warnedAt = default;    // an earlier warning had no log to go to
         WarnIfUntrusted(_files);
-        TellOfAge(_files.Certificate);
+        WarnIfExpiring(_files.Certificate);
     }
 
     /// <returns>Null: the certificate is within its validity period.</returns>
@@ -139,8 +139,8 @@ internal sealed class NodeCertificates
 
     private CertificateFiles Latest()
     {
-        var lookedAt = Interlocked.Read(ref _lookedAt);
-        if (_clock.GetElapsedTime(lookedAt) < LookInterval || Interlocked.CompareExchange(ref _lookedAt, _clock.GetTimestamp(), lookedAt) != lookedAt)
+        var checkedAt = Interlocked.Read(ref _checkedAt);
+        if (_clock.GetElapsedTime(checkedAt) < ReloadInterval || Interlocked.CompareExchange(ref _checkedAt, _clock.GetTimestamp(), checkedAt) != checkedAt)
         {
             return Volatile.Read(ref _files);
         }
@@ -164,21 +164,21 @@ internal sealed class NodeCertificates
                 _warn($"the node's new certificate cannot be used, and the old one stays: {cause.Message}");
             }
 
-            (_stamp, _toldAt) = (stamp, default);    // a half-written file is reloaded when it changes again
+            (_stamp, _warnedAt) = (stamp, default);    // a half-written file is reloaded when it changes again
         }
 
-        TellOfAge(Volatile.Read(ref _files).Certificate);
+        WarnIfExpiring(Volatile.Read(ref _files).Certificate);
         return Volatile.Read(ref _files);
     }
 
     private bool IsInDate(X509Certificate2 certificate) => _clock.GetUtcNow() is var now && certificate.NotBefore <= now && now < certificate.NotAfter;
 
-    private void TellOfAge(X509Certificate2 certificate)
+    private void WarnIfExpiring(X509Certificate2 certificate)
     {
         var now = _clock.GetUtcNow();
-        if ((certificate.NotAfter < now + ToldBefore || now < certificate.NotBefore) && now - _toldAt > ToldEvery)
+        if ((certificate.NotAfter < now + ExpiryWarningPeriod || now < certificate.NotBefore) && now - _warnedAt > ExpiryWarningInterval)
         {
-            _toldAt = now;
+            _warnedAt = now;
             _warn(WhyOutOfDate() ?? $"the node's certificate expires at {Utc(certificate.NotAfter)}: "
                 + $"put a new one into {_settings.Certificate}, which is reloaded while the node runs");
         }

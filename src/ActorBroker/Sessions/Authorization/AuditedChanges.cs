@@ -13,7 +13,7 @@ namespace ActorBroker.Sessions.Authorization;
 internal static class AuditedChanges
 {
     /// <summary>Covers the longest topic and user names.</summary>
-    private const int LettersMax = 255;
+    private const int LengthMax = 255;
 
     /// <param name="autoCreate">Whether Metadata requests create topics.</param>
     /// <returns>A lazy sequence, or null if the request is not audited.</returns>
@@ -43,7 +43,7 @@ internal static class AuditedChanges
             .Concat(body.Upsertions.Select(each => $"{Cut(each.Name)}: a new password for {(ScramMechanism)each.Mechanism}")),
         DescribeUserScramCredentialsRequest { IncludeVerifiers: true } => ["export of password verifiers"],
         CreateAclsRequest body => body.Creations.Select(CreateAclsHandler.RuleOf).Select(Rule),
-        DeleteAclsRequest body => image.Access.Rules.Where(rule => body.Filters.Exists(filter => AclFilter.Of(filter).Finds(rule))).Select(Rule),
+        DeleteAclsRequest body => image.Access.Rules.Where(rule => body.Filters.Exists(filter => AclFilter.Of(filter).Matches(rule))).Select(Rule),
         _ => null,
     };
 
@@ -72,5 +72,5 @@ internal static class AuditedChanges
         return $"{Cut(subject)}: {Cut(name)}{Cut(change)}";
     }
 
-    private static string Cut(string text) => Words.Cut(text, LettersMax);
+    private static string Cut(string text) => Words.Cut(text, LengthMax);
 }

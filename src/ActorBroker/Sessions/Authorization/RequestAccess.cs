@@ -9,7 +9,7 @@ namespace ActorBroker.Sessions.Authorization;
 internal sealed class RequestAccess
 {
     private readonly RequestRule _rule;
-    private readonly List<(Need Lack, IResponse Answer)> _lacks = [];
+    private readonly List<(RequiredPermission Lack, IResponse Response)> _denials = [];
 
     private readonly IRequest _body;
 
@@ -18,47 +18,47 @@ internal sealed class RequestAccess
     /// <summary>Passes the authorized parts of a request to its handler.</summary>
     public static void Handle(PendingRequest request, RequestHandler handler, IRequest body)
     {
-        var rights = request.Login.Rights;
-        if ((!rights.IsBound && !WritesToAuditLog(request.Node, body)) || RequestTable.IsForPeers(handler.Key))
+        var permissions = request.Authentication.Permissions;
+        if ((!permissions.IsBound && !WritesToAuditLog(request.Node, body)) || RequestTable.IsForPeers(handler.Key))
         {
             HandleAllowed(request, handler, body);
             return;
         }
 
         var access = new RequestAccess(RequestRules.Of(handler.Key), body);
-        if (access._rule.FindLack(request.Node, rights, body) is { } lack)
+        if (access._rule.FindMissing(request.Node, permissions, body) is { } missing)
         {
-            Refuse(request, body, lack);
+            Refuse(request, body, missing);
             return;
         }
 
-        var isLeft = access._rule.TakeForbidden(request.Node, rights, body, access._lacks);
-        if (access._lacks.Count > 0 && body is ProduceRequest { Acks: 0 })
+        var hasAllowedParts = access._rule.RemoveForbidden(request.Node, permissions, body, access._denials);
+        if (access._denials.Count > 0 && body is ProduceRequest { Acks: 0 })
         {
-            Refuse(request, body, access._lacks[0].Lack);
+            Refuse(request, body, access._denials[0].Lack);
             return;
         }
 
-        foreach (var (need, _) in access._lacks)
+        foreach (var (need, _) in access._denials)
         {
-            Tell(request, need);
+            LogDenial(request, need);
         }
 
         request.Access = access;
-        if (isLeft)
+        if (hasAllowedParts)
         {
             HandleAllowed(request, handler, body);
         }
         else
         {
-            var (_, answer) = access._lacks[^1];
-            access._lacks.RemoveAt(access._lacks.Count - 1);
-            if (answer is MetadataResponse metadata)
+            var (_, response) = access._denials[^1];
+            access._denials.RemoveAt(access._denials.Count - 1);
+            if (response is MetadataResponse metadata)
             {
                 MetadataHandler.DescribeCluster(metadata, request.Node, request.Node.Metadata.Current);
             }
 
-            request.Reply(answer);
+            request.Reply(response);
         }
     }
 
@@ -108,26 +108,26 @@ internal sealed class RequestAccess
     }
 
     /// <summary>Adds the denied parts to the response, and removes what the client may not see.</summary>
-    public void Complete(PendingRequest request, IResponse answer)
+    public void Complete(PendingRequest request, IResponse response)
     {
-        _rule.Hide(request.Node, request.Login.Rights, _body, answer);
-        foreach (var (_, refusal) in _lacks)
+        _rule.Hide(request.Node, request.Authentication.Permissions, _body, response);
+        foreach (var (_, refusal) in _denials)
         {
-            MessageShape.Add(answer, refusal);
+            MessageShape.Add(response, refusal);
         }
     }
 
-    private static void Refuse(PendingRequest request, IRequest body, Need lack)
+    private static void Refuse(PendingRequest request, IRequest body, RequiredPermission missing)
     {
-        Tell(request, lack);
-        request.Refuse(body, lack.Error, lack.Refusal);
+        LogDenial(request, missing);
+        request.Refuse(body, missing.Error, missing.Refusal);
     }
 
     /// <summary>Writes a denial to the node's log and the audit log.</summary>
-    public static void Tell(PendingRequest request, Need lack)
+    public static void LogDenial(PendingRequest request, RequiredPermission missing)
     {
-        var why = $"{request.Login.Rights.User} is not allowed to: {lack}";
-        request.TellRefusal(why);
-        request.Audit(request.Header.Key.ToString(), lack.ToString(), why);
+        var why = $"{request.Authentication.Permissions.User} is not allowed to: {missing}";
+        request.LogRejection(why);
+        request.Audit(request.Header.Key.ToString(), missing.ToString(), why);
     }
 }

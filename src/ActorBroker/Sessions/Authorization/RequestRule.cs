@@ -11,15 +11,15 @@ internal abstract class RequestRule(ApiKey key)
     public ApiKey Key { get; } = key;
 
     /// <summary>Returns a missing permission that denies the whole request, or null.</summary>
-    public abstract Need? FindLack(NodeServices node, ClientRights rights, IRequest body);
+    public abstract RequiredPermission? FindMissing(NodeServices node, ClientPermissions permissions, IRequest body);
 
     /// <summary>Removes the unauthorized parts from the request.</summary>
-    /// <param name="lacks">Receives, for each affected list, the first missing permission and the error response for those parts.</param>
+    /// <param name="denials">Receives, for each affected list, the first missing permission and the error response for those parts.</param>
     /// <returns>Whether any authorized part remains.</returns>
-    public abstract bool TakeForbidden(NodeServices node, ClientRights rights, IRequest body, List<(Need Lack, IResponse Answer)> lacks);
+    public abstract bool RemoveForbidden(NodeServices node, ClientPermissions permissions, IRequest body, List<(RequiredPermission Lack, IResponse Response)> denials);
 
     /// <summary>Removes from a response what the client may not see.</summary>
-    public abstract void Hide(NodeServices node, ClientRights rights, IRequest body, IResponse answer);
+    public abstract void Hide(NodeServices node, ClientPermissions permissions, IRequest body, IResponse response);
 }
 
 /// <inheritdoc/>
@@ -29,38 +29,38 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
     /// <summary>So many forbidden items are named in their errors. Building each error by itself is slow.</summary>
     private const int NamedItemsMax = 100;
 
-    private readonly List<Func<NodeServices, ClientRights, TRequest, Need?>> _lacks = [];
-    private readonly List<Taking> _parts = [];
-    private readonly List<Action<NodeServices, ClientRights, TRequest, IResponse>> _hidden = [];
+    private readonly List<Func<NodeServices, ClientPermissions, TRequest, RequiredPermission?>> _checks = [];
+    private readonly List<PartFilter> _parts = [];
+    private readonly List<Action<NodeServices, ClientPermissions, TRequest, IResponse>> _hidden = [];
 
-    private delegate bool Taking(NodeServices node, ClientRights rights, TRequest body, List<(Need Lack, IResponse Answer)> lacks);
+    private delegate bool PartFilter(NodeServices node, ClientPermissions permissions, TRequest body, List<(RequiredPermission Lack, IResponse Response)> denials);
 
     /// <summary>Requires a permission for the whole request.</summary>
     /// <param name="need">Returns null if the request needs none.</param>
-    public RequestRule<TRequest> Whole(Func<TRequest, Need?> need) => Lacks((_, rights, body) => need(body) is { } needed && !needed.IsMet(rights) ? needed : null);
+    public RequestRule<TRequest> Whole(Func<TRequest, RequiredPermission?> need) => Requires((_, permissions, body) => need(body) is { } needed && !needed.IsMet(permissions) ? needed : null);
 
     /// <summary>Like <see cref="Whole"/>, with a custom check.</summary>
-    public RequestRule<TRequest> Lacks(Func<NodeServices, ClientRights, TRequest, Need?> find)
+    public RequestRule<TRequest> Requires(Func<NodeServices, ClientPermissions, TRequest, RequiredPermission?> find)
     {
-        _lacks.Add(find);
+        _checks.Add(find);
         return this;
     }
 
     /// <summary>Requires a permission for each item of a list. The authorized items are still served.</summary>
     /// <param name="need">Null: the item needs none.</param>
-    public RequestRule<TRequest> Each<TItem>(Func<TRequest, List<TItem>?> list, Func<NodeServices, TRequest, TItem, Need?> need)
+    public RequestRule<TRequest> Each<TItem>(Func<TRequest, List<TItem>?> list, Func<NodeServices, TRequest, TItem, RequiredPermission?> need)
     {
-        _parts.Add((node, rights, body, lacks) =>
+        _parts.Add((node, permissions, body, denials) =>
         {
             if (list(body) is not { Count: > 0 } items)
             {
                 return true;
             }
 
-            var (allowed, forbidden) = (new List<TItem>(), new List<(TItem Item, Need Lack)>());
+            var (allowed, forbidden) = (new List<TItem>(), new List<(TItem Item, RequiredPermission Lack)>());
             foreach (var item in items)
             {
-                if (need(node, body, item) is { } needed && !needed.IsMet(rights))
+                if (need(node, body, item) is { } needed && !needed.IsMet(permissions))
                 {
                     forbidden.Add((item, needed));
                 }
@@ -75,7 +75,7 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
                 return true;
             }
 
-            lacks.Add((forbidden[0].Lack, Refuse(body, items, forbidden)));
+            denials.Add((forbidden[0].Lack, Refuse(body, items, forbidden)));
             Replace(items, allowed);
             return allowed.Count > 0;
         });
@@ -83,46 +83,46 @@ internal sealed class RequestRule<TRequest>(ApiKey key) : RequestRule(key)
     }
 
     /// <summary>Filters a response list to the items that the client is authorized for.</summary>
-    public RequestRule<TRequest> Shows<TResponse, TItem>(Func<TResponse, List<TItem>?> list, Func<TItem, Need?> need)
+    public RequestRule<TRequest> Shows<TResponse, TItem>(Func<TResponse, List<TItem>?> list, Func<TItem, RequiredPermission?> need)
         where TResponse : class, IResponse =>
-        Hides<TResponse>((_, rights, _, answer) => list(answer)?.RemoveAll(item => need(item) is { } needed && !needed.IsMet(rights)));
+        Hides<TResponse>((_, permissions, _, response) => list(response)?.RemoveAll(item => need(item) is { } needed && !needed.IsMet(permissions)));
 
     /// <summary>Like <see cref="Shows"/>, with a custom filter.</summary>
-    public RequestRule<TRequest> Hides<TResponse>(Action<NodeServices, ClientRights, TRequest, TResponse> hide)
+    public RequestRule<TRequest> Hides<TResponse>(Action<NodeServices, ClientPermissions, TRequest, TResponse> hide)
         where TResponse : class, IResponse
     {
-        _hidden.Add((node, rights, body, answer) => hide(node, rights, body, (TResponse)answer));
+        _hidden.Add((node, permissions, body, response) => hide(node, permissions, body, (TResponse)response));
         return this;
     }
 
-    public override Need? FindLack(NodeServices node, ClientRights rights, IRequest body)
+    public override RequiredPermission? FindMissing(NodeServices node, ClientPermissions permissions, IRequest body)
     {
-        foreach (var find in _lacks)
+        foreach (var find in _checks)
         {
-            if (find(node, rights, (TRequest)body) is { } lack)
+            if (find(node, permissions, (TRequest)body) is { } missing)
             {
-                return lack;
+                return missing;
             }
         }
 
         return null;
     }
 
-    public override bool TakeForbidden(NodeServices node, ClientRights rights, IRequest body, List<(Need Lack, IResponse Answer)> lacks)
+    public override bool RemoveForbidden(NodeServices node, ClientPermissions permissions, IRequest body, List<(RequiredPermission Lack, IResponse Response)> denials)
     {
         var isLeft = true;
         foreach (var take in _parts)
         {
-            isLeft &= take(node, rights, (TRequest)body, lacks);
+            isLeft &= take(node, permissions, (TRequest)body, denials);
         }
 
         return isLeft;
     }
 
-    public override void Hide(NodeServices node, ClientRights rights, IRequest body, IResponse answer) => _hidden.ForEach(hide => hide(node, rights, (TRequest)body, answer));
+    public override void Hide(NodeServices node, ClientPermissions permissions, IRequest body, IResponse response) => _hidden.ForEach(hide => hide(node, permissions, (TRequest)body, response));
 
     /// <summary>The response that gives each forbidden item its own error. Overwrites <paramref name="items"/>, the request's list.</summary>
-    private static IResponse Refuse<TItem>(TRequest body, List<TItem> items, List<(TItem Item, Need Lack)> forbidden)
+    private static IResponse Refuse<TItem>(TRequest body, List<TItem> items, List<(TItem Item, RequiredPermission Lack)> forbidden)
     {
         List<IResponse> responses = [];
         var groups = forbidden.Index().GroupBy(

@@ -21,7 +21,7 @@ internal sealed class FetchSessions(int max, Func<Guid> newId)
     private const int FinalEpoch = -1;
 
     /// <summary>A session can be evicted after being idle this long. A younger session is never evicted.</summary>
-    private static readonly TimeSpan KeptFor = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan EvictionAge = TimeSpan.FromMinutes(2);
 
     private readonly ConcurrentDictionary<int, FetchSession> _all = new();
     private readonly SharedLimit _partitions = new(PartitionsMax, room: 1);
@@ -122,12 +122,12 @@ internal sealed class FetchSessions(int max, Func<Guid> newId)
         FetchSession? smallest = null;
         foreach (var (_, session) in _all)
         {
-            if (now - session.UsedAt > KeptFor)
+            if (now - session.UsedAt > EvictionAge)
             {
                 return session;
             }
 
-            if (now - session.CreatedAt > KeptFor && session.PartitionCount < (smallest?.PartitionCount ?? size))
+            if (now - session.CreatedAt > EvictionAge && session.PartitionCount < (smallest?.PartitionCount ?? size))
             {
                 smallest = session;
             }

@@ -36,13 +36,13 @@ internal sealed class FetchedPartition(FetchKey key, FetchRequest.FetchPartition
 
     /// <summary>Records the state in a response.</summary>
     /// <returns>Whether the partition must be included in an incremental response.</returns>
-    public bool Learn(FetchResponse.PartitionData answer)
+    public bool Update(FetchResponse.PartitionData response)
     {
-        HadRecords = answer.Records is { Length: > 0 };
-        var isNews = HadRecords || answer.ErrorCode != 0 || answer.PreferredReadReplica >= 0
-            || answer.HighWatermark != _highWatermark || answer.LogStartOffset != _logStart || answer.LastStableOffset != _lastStable;
-        _highWatermark = answer.ErrorCode == 0 ? answer.HighWatermark : -1;    // forces an update once the error clears
-        (_logStart, _lastStable) = (answer.LogStartOffset, answer.LastStableOffset);
-        return isNews;
+        HadRecords = response.Records is { Length: > 0 };
+        var hasChanged = HadRecords || response.ErrorCode != 0 || response.PreferredReadReplica >= 0
+            || response.HighWatermark != _highWatermark || response.LogStartOffset != _logStart || response.LastStableOffset != _lastStable;
+        _highWatermark = response.ErrorCode == 0 ? response.HighWatermark : -1;    // forces an update once the error clears
+        (_logStart, _lastStable) = (response.LogStartOffset, response.LastStableOffset);
+        return hasChanged;
     }
 }

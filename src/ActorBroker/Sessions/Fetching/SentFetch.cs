@@ -40,7 +40,7 @@ internal sealed class SentFetch(TopicPartition name, PartitionRoute route, Fetch
     public Offset LastStable { get; private set; } = Offset.None;
 
     /// <summary>Whether the given fetch is equivalent to this one.</summary>
-    public bool IsAs(PartitionRoute now, Fetch fetch) =>
+    public bool IsEquivalentTo(PartitionRoute now, Fetch fetch) =>
         route.IsSameTerm(now) && message.From == fetch.From && message.BytesMax == fetch.BytesMax && message.BytesMin == fetch.BytesMin
         && message.CurrentEpoch == fetch.CurrentEpoch && message.IsCommittedOnly == fetch.IsCommittedOnly
         && message.DelayedRecords == fetch.DelayedRecords;

@@ -12,34 +12,34 @@ internal sealed class StandingFetches(IActorRef session, SharedLimit limit)
 {
     /// <summary>The call number that marks a fetch as belonging to no request.</summary>
     private const long Call = -1;
-    private const long Nobody = -1;
+    private const long NoRequest = -1;
 
     private readonly Dictionary<TopicPartition, SentFetch> _byName = [];
     private readonly Dictionary<int, SentFetch> _byNumber = [];
     private readonly LimitShare _count = new(limit);
-    private long _user = Nobody;
+    private long _currentCall = NoRequest;
     private int _last;
 
-    public static bool IsOne(RequestId id) => id.Call == Call;
+    public static bool IsStanding(RequestId id) => id.Call == Call;
 
     /// <summary>The partitions for which the consumer was redirected to a follower.</summary>
-    public Referrals Referrals { get; } = new();
+    public PreferredReadReplicas Referrals { get; } = new();
 
     /// <summary>Fetches are parked, but no request uses them.</summary>
-    public bool IsIdle => _user == Nobody && _byName.Count > 0;
+    public bool IsIdle => _currentCall == NoRequest && _byName.Count > 0;
 
     /// <summary>The number of the request that waits for this reply.</summary>
-    public long CallOf(RequestId id) => IsOne(id) ? _user : id.Call;
+    public long CallOf(RequestId id) => IsStanding(id) ? _currentCall : id.Call;
 
     /// <summary>False while they serve another request.</summary>
     public bool TryUse(long call)
     {
-        if (_user != Nobody)
+        if (_currentCall != NoRequest)
         {
             return false;
         }
 
-        _user = call;
+        _currentCall = call;
         return true;
     }
 
@@ -55,7 +55,7 @@ internal sealed class StandingFetches(IActorRef session, SharedLimit limit)
                 return null;
             }
 
-            if (sent.IsAs(route, fetch))
+            if (sent.IsEquivalentTo(route, fetch))
             {
                 sent.Part = part;
                 return sent;
@@ -103,7 +103,7 @@ internal sealed class StandingFetches(IActorRef session, SharedLimit limit)
     /// <summary>Ends the current request. Parked fetches stay parked while the limit allows.</summary>
     public void Leave()
     {
-        _user = Nobody;
+        _currentCall = NoRequest;
         foreach (var (_, sent) in _byNumber)
         {
             sent.Part = SentFetch.Unused;
@@ -117,7 +117,7 @@ internal sealed class StandingFetches(IActorRef session, SharedLimit limit)
     /// <summary>Handles a partition's reply when no request is waiting.</summary>
     public void OnReply(IReply reply)
     {
-        if (IsOne(reply.Id) && Find(reply.Id) is { } sent)
+        if (IsStanding(reply.Id) && Find(reply.Id) is { } sent)
         {
             if (reply is FetchParked { IsShortOfMemory: false } parked)
             {

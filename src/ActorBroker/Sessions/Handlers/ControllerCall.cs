@@ -6,7 +6,7 @@ namespace ActorBroker.Sessions.Handlers;
 /// <summary>A request whose parts are controller commands, and whose response reports only their errors.</summary>
 internal abstract class ControllerCall(PendingRequest request) : GatherCall(request)
 {
-    public const string NoAnswer = "the metadata leader did not respond in time";
+    public const string NoResponse = "the metadata leader did not respond in time";
 
     protected abstract void Refuse(int part, ErrorCode error, string message);
 
@@ -18,5 +18,5 @@ internal abstract class ControllerCall(PendingRequest request) : GatherCall(requ
         }
     }
 
-    protected sealed override void TimedOut(int part) => Refuse(part, ErrorCode.RequestTimedOut, NoAnswer);
+    protected sealed override void TimedOut(int part) => Refuse(part, ErrorCode.RequestTimedOut, NoResponse);
 }

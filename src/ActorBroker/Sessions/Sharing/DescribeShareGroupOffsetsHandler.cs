@@ -37,7 +37,7 @@ internal sealed class DescribeShareGroupOffsetsHandler()
                 Ask(part, Request.Node.Groups, new DescribeShareGroup(Request.Part(part), group.GroupId));
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
@@ -112,7 +112,7 @@ internal sealed class DescribeShareGroupOffsetsHandler()
             }
         }
 
-        private bool MayDescribe(string topic) => Request.Login.Rights.Allows(AccessOperation.Describe, ResourceKind.Topic, topic);
+        private bool MayDescribe(string topic) => Request.Authentication.Permissions.Allows(AccessOperation.Describe, ResourceKind.Topic, topic);
     }
 
     private sealed record Started(DescribeShareGroupOffsetsResponse.PartitionData Data, long Progress);

@@ -44,7 +44,7 @@ internal sealed class ShareCall(
     private long _bytes;
     private bool _isWaiting;
     private bool _isIdle;
-    private bool _hasToldOfRefusal;
+    private bool _hasLoggedDenial;
 
     public bool IsRenewal { get; init; }
 
@@ -75,7 +75,7 @@ internal sealed class ShareCall(
             : null;
         if (mistake is not null)
         {
-            request.TellRefusal(mistake);
+            request.LogRejection(mistake);
             request.Reply(respond(new ShareError(ErrorCode.InvalidRequest, mistake), []));
             return;
         }
@@ -91,7 +91,7 @@ internal sealed class ShareCall(
         switch (reply)
         {
             case ShareSessionAdvanced { Error: { Code: ErrorCode.ShareSessionLimitReached } full }:
-                request.TellRefusal(full.Message!);
+                request.LogRejection(full.Message!);
                 _delayedError = full;    // clients retry at once
                 request.Await(this, Wait);
                 break;
@@ -157,7 +157,7 @@ internal sealed class ShareCall(
             {
                 part.Fail(error);
             }
-            else if (MistakeIn(part.Acknowledged) is { } mistake)
+            else if (FindProblem(part.Acknowledged) is { } mistake)
             {
                 part.Result = part.Result with { AcknowledgeError = new ShareError(ErrorCode.InvalidRequest, mistake) };
             }
@@ -202,22 +202,22 @@ internal sealed class ShareCall(
             return new ShareError(ErrorCode.UnknownTopicId);
         }
 
-        var need = new Need(AccessOperation.Read, ResourceKind.Topic, topic.Name) { TopicId = topic.Id };
-        if (need.IsMet(request.Login.Rights))
+        var need = new RequiredPermission(AccessOperation.Read, ResourceKind.Topic, topic.Name) { TopicId = topic.Id };
+        if (need.IsMet(request.Authentication.Permissions))
         {
             return isLed ? null : new ShareError(MissingRoute.ErrorFor(request.Node, new TopicPartition(topic.Name, partition.Number)));
         }
 
-        if (!_hasToldOfRefusal)
+        if (!_hasLoggedDenial)
         {
-            _hasToldOfRefusal = true;
-            RequestAccess.Tell(request, need);
+            _hasLoggedDenial = true;
+            RequestAccess.LogDenial(request, need);
         }
 
         return new ShareError(need.Error, need.Refusal);
     }
 
-    private string? MistakeIn(List<AcknowledgedRange> ranges)
+    private string? FindProblem(List<AcknowledgedRange> ranges)
     {
         var (previous, typeMax) = (-1L, (sbyte)(IsRenewal ? AcknowledgeType.Renew : AcknowledgeType.Reject));
         foreach (var (first, last, types) in ranges)
@@ -294,7 +294,7 @@ internal sealed class ShareCall(
 
     private void Respond()
     {
-        if (request.Login.WhyOver() is { } why)
+        if (request.Authentication.WhyExpired() is { } why)
         {
             request.CloseConnection(why);
             return;

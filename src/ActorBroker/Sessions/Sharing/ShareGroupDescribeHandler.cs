@@ -34,7 +34,7 @@ internal sealed class ShareGroupDescribeHandler() : RequestHandler<ShareGroupDes
                 }
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
@@ -45,10 +45,10 @@ internal sealed class ShareGroupDescribeHandler() : RequestHandler<ShareGroupDes
                 return;
             }
 
-            var (group, rights) = (_response.Groups[part], Request.Login.Rights);
+            var (group, permissions) = (_response.Groups[part], Request.Authentication.Permissions);
             var members = described.Members.Select(member => MemberOf(member.Profile, member.Epoch, member.Assigned)).ToList();
             var topics = members.SelectMany(m => m.SubscribedTopicNames.Concat(m.Assignment.TopicPartitions.Select(t => t.TopicName)));
-            if (topics.Any(topic => !rights.Allows(AccessOperation.Describe, ResourceKind.Topic, topic)))
+            if (topics.Any(topic => !permissions.Allows(AccessOperation.Describe, ResourceKind.Topic, topic)))
             {
                 group.ErrorCode = (short)ErrorCode.TopicAuthorizationFailed;
                 group.ErrorMessage = "its members read topics that you may not describe";
@@ -59,7 +59,7 @@ internal sealed class ShareGroupDescribeHandler() : RequestHandler<ShareGroupDes
             (group.AssignorName, group.Members) = (SimpleAssignor.Name, members);
             if (body.IncludeAuthorizedOperations)
             {
-                group.AuthorizedOperations = rights.OperationsOn(ResourceKind.Group, group.GroupId);
+                group.AuthorizedOperations = permissions.OperationsOn(ResourceKind.Group, group.GroupId);
             }
         }
 

@@ -27,7 +27,7 @@ internal static class ShareGroupErrors
             return false;
         }
 
-        request.TellRefusal(NotUpgraded);
+        request.LogRejection(NotUpgraded);
         request.Refuse(body, ErrorCode.UnsupportedVersion, NotUpgraded);
         return true;
     }

@@ -14,21 +14,21 @@ internal sealed class ShareGroupHeartbeatHandler() : RequestHandler<ShareGroupHe
 
     protected override void Handle(PendingRequest request, ShareGroupHeartbeatRequest body)
     {
-        if (Mistake(body) is { } mistake)
+        if (FindProblem(body) is { } mistake)
         {
-            request.TellRefusal(mistake);
+            request.LogRejection(mistake);
             request.Refuse(body, ErrorCode.InvalidRequest, mistake);
         }
         else if (body.MemberEpoch != ShareHeartbeat.Join || !ShareGroupErrors.RefuseDuringUpgrade(request, body))
         {
             var topics = body.SubscribedTopicNames?.Where(name => name.Length <= TopicNames.LengthMax).Distinct();
-            new GroupCall<ShareHeartbeatAnswered>(request, answered => Response(body, answered), Refusal).Send(new ShareHeartbeat(
+            new GroupCall<ShareHeartbeatResponded>(request, responded => Response(body, responded), Refusal).Send(new ShareHeartbeat(
                 request.Part(0), body.GroupId, body.MemberId, body.MemberEpoch, request.Header.ClientId ?? "", request.Client, body.RackId,
                 topics is null ? null : [.. topics.Order(StringComparer.Ordinal)]));
         }
     }
 
-    private static string? Mistake(ShareGroupHeartbeatRequest body) => body switch
+    private static string? FindProblem(ShareGroupHeartbeatRequest body) => body switch
     {
         { GroupId: "" } => "the group id is empty",
         { RackId: "" } => "the rack id is empty",
@@ -42,12 +42,12 @@ internal sealed class ShareGroupHeartbeatHandler() : RequestHandler<ShareGroupHe
     private static ShareGroupHeartbeatResponse Refusal(GroupError error) =>
         new() { ErrorCode = (short)error.ToErrorCode(), ErrorMessage = ShareGroupErrors.MessageOf(error) };
 
-    private static ShareGroupHeartbeatResponse Response(ShareGroupHeartbeatRequest body, ShareHeartbeatAnswered answered) => new()
+    private static ShareGroupHeartbeatResponse Response(ShareGroupHeartbeatRequest body, ShareHeartbeatResponded responded) => new()
     {
         MemberId = body.MemberId,
-        MemberEpoch = answered.Epoch,
-        HeartbeatIntervalMs = answered.IntervalMs,
-        Assignment = answered.Assigned is not { } assigned ? null : new()
+        MemberEpoch = responded.Epoch,
+        HeartbeatIntervalMs = responded.IntervalMs,
+        Assignment = responded.Assigned is not { } assigned ? null : new()
         {
             TopicPartitions =
             [

@@ -16,7 +16,7 @@ internal static class HostAddress
 
     /// <summary>Whether it can be the address of one machine: a name or an address, without port, scheme or brackets.</summary>
     public static bool IsDialable(string host) => Uri.CheckHostName(host) != UriHostNameType.Unknown && !host.StartsWith('[') && !IsAny(host)
-        && !(IPAddress.TryParse(host, out var address) && IsOfMany(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address));
+        && !(IPAddress.TryParse(host, out var address) && IsNonUnicast(address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address));
 
     /// <summary>The host itself, or for all addresses this machine's name.</summary>
     public static string Dialable(string host) => IsAny(host) ? OfThisMachine() : host;
@@ -25,7 +25,7 @@ internal static class HostAddress
     public static string Text(string host, int port) => new ListenerAddress("", host, port).ToString();
 
     /// <summary>Multicast, broadcast and reserved addresses (RFC 6890), which accept no connections.</summary>
-    private static bool IsOfMany(IPAddress address) => address.IsIPv6Multicast || (address.AddressFamily == AddressFamily.InterNetwork && address.GetAddressBytes()[0] is 0 or >= 224);
+    private static bool IsNonUnicast(IPAddress address) => address.IsIPv6Multicast || (address.AddressFamily == AddressFamily.InterNetwork && address.GetAddressBytes()[0] is 0 or >= 224);
 
     /// <summary>The machine's name if it resolves, otherwise its first non-loopback address.</summary>
     private static string OfThisMachine()

@@ -11,7 +11,7 @@ namespace ActorBroker.Sessions.Transport;
 /// <remarks>Both runtimes answer Akka.Remote's handshake (WireFormats.proto). Only the old one returns the cookie.</remarks>
 internal static class LegacyNodeProbe
 {
-    private const int AnswerBytesMax = 4 * ByteSizes.KiB;
+    private const int ResponseBytesMax = 4 * ByteSizes.KiB;
     private const int Associate = 1;
     private const string Cookie = "ab1";
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
@@ -35,9 +35,9 @@ internal static class LegacyNodeProbe
             BinaryPrimitives.WriteInt32LittleEndian(length, handshake.Length);
             await stream.WriteAsync((byte[])[.. length, .. handshake], limit).ConfigureAwait(false);
             await stream.ReadExactlyAsync(length, limit).ConfigureAwait(false);
-            var answer = new byte[Math.Clamp(BinaryPrimitives.ReadInt32LittleEndian(length), 0, AnswerBytesMax)];
-            await stream.ReadExactlyAsync(answer, limit).ConfigureAwait(false);
-            return answer.AsSpan().EndsWith(Text(3, Cookie)) ? node : null;    // the cookie is the last field of the whole frame
+            var response = new byte[Math.Clamp(BinaryPrimitives.ReadInt32LittleEndian(length), 0, ResponseBytesMax)];
+            await stream.ReadExactlyAsync(response, limit).ConfigureAwait(false);
+            return response.AsSpan().EndsWith(Text(3, Cookie)) ? node : null;    // the cookie is the last field of the whole frame
         }
         catch (Exception cause) when (cause is IOException or SocketException or OperationCanceledException)
         {

@@ -10,7 +10,7 @@ namespace ActorBroker.Sessions.Transport;
 /// <param name="certificates">Null if this node cannot use TLS.</param>
 internal sealed class SocketPeerNetwork(NodeCertificates? certificates = null) : IPeerNetwork
 {
-    public async Task<IPeerConnection> ConnectAsync(PeerPlace place, CancellationToken end)
+    public async Task<IPeerConnection> ConnectAsync(PeerEndpoint place, CancellationToken end)
     {
 #pragma warning disable RS0030 // the real network behind the interface
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -55,12 +55,12 @@ internal sealed class SocketPeerNetwork(NodeCertificates? certificates = null) :
     private sealed class Connection(IClientConnection socket) : IPeerConnection
     {
         /// <summary>Peer responses are little more than acknowledgements.</summary>
-        private const int AnswerBytesMax = 4 * ByteSizes.KiB;
+        private const int ResponseBytesMax = 4 * ByteSizes.KiB;
 
         /// <summary>Larger frames are sent from the thread pool, so that the kernel's copy does not hold up the link's thread.</summary>
         private const int BytesInPlace = 64 * ByteSizes.KiB;
 
-        private readonly byte[] _received = new byte[FrameReader.LengthBytes + AnswerBytesMax];
+        private readonly byte[] _received = new byte[FrameReader.LengthBytes + ResponseBytesMax];
         private int _start;
         private int _end;
 
@@ -94,17 +94,17 @@ internal sealed class SocketPeerNetwork(NodeCertificates? certificates = null) :
             {
                 while (true)
                 {
-                    var outcome = FrameReader.Look(_received.AsSpan(_start, _end - _start), AnswerBytesMax, out var length);
+                    var outcome = FrameReader.Look(_received.AsSpan(_start, _end - _start), ResponseBytesMax, out var length);
                     if (outcome == FrameOutcome.Frame)
                     {
-                        var answer = _received.AsSpan(_start + FrameReader.LengthBytes, length).ToArray();
+                        var response = _received.AsSpan(_start + FrameReader.LengthBytes, length).ToArray();
                         _start += FrameReader.LengthBytes + length;
-                        return answer;
+                        return response;
                     }
 
                     if (outcome != FrameOutcome.Incomplete)
                     {
-                        throw new IOException($"an answer of {length} bytes; a node's has at most {AnswerBytesMax}");
+                        throw new IOException($"an answer of {length} bytes; a node's has at most {ResponseBytesMax}");
                     }
 
                     await ReceiveMoreAsync().ConfigureAwait(false);

@@ -32,7 +32,7 @@ public sealed class CommandReceiptTests
 
     /// <summary>Commands that are safe to repeat get no receipt.</summary>
     [Fact]
-    public void Every_command_that_changes_metadata_can_be_answered_from_its_receipt() => Assert.All(
+    public void Every_metadata_command_can_restore_its_response_from_its_receipt() => Assert.All(
         ControllerSamples.All().OfType<ForwardedCommand>()
             .Where(each => each.Command is not (DescribeQuorum or ReserveProducerId or MetadataBarrier or RestoreMetadata)),
         each => Assert.IsNotType<ControllerRefused>(CommandOutcomes.ReplyOf(each.Command, new(Origin, 1), ClusterImage.Empty)));

@@ -20,7 +20,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
     private MetadataStore? _store;
     private MetadataLog? _log;
     private SnapshotFetcher? _fetcher;
-    private int _life;
+    private int _generation;
     private int _checkedEpoch;
 
     public ReplicaId Id { get; } = id;
@@ -32,7 +32,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
     public MetadataLog Log => _log!;
 
     /// <summary>Proposals that have no response yet.</summary>
-    public int Unanswered { get; private set; }
+    public int Outstanding { get; private set; }
 
     public void Start()
     {
@@ -41,8 +41,8 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
             return;
         }
 
-        _life++;
-        Unanswered = 0;
+        _generation++;
+        Outstanding = 0;
         var storage = new NodeStorage(Disk, "data", world.Time);
         try
         {
@@ -58,7 +58,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
         }
 
         _fetcher = new SnapshotFetcher(SendFetch, () => TimeSpan.FromMilliseconds(world.Time.Now), (end, snapshot) => Log.SnapshotFetched(end, snapshot));
-        Live(() =>
+        RunOrCrash(() =>
         {
             world.CheckState(this, Log.State);
             Log.Begin();
@@ -74,13 +74,13 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
         world.Count("crash");
         _store?.Dispose();
         (_store, _log, _fetcher) = (null, null, null);
-        _life++;
+        _generation++;
         Disk.Crash((CrashKind)world.Random.Next(4), new Random(world.Random.Next()));
         world.Time.After(world.Random.Next(1, 4000), Start);
     }
 
     /// <summary>Runs an action in the current process; a disk error crashes the node.</summary>
-    public void Live(Action act)
+    public void RunOrCrash(Action act)
     {
         try
         {
@@ -99,17 +99,17 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
 
     public void Propose(IReadOnlyList<IMetadataEvent> events, Action<bool> done)
     {
-        var life = _life;
-        var answers = 0;
-        Unanswered++;
+        var generation = _generation;
+        var responses = 0;
+        Outstanding++;
         Log.Propose(events, isCommitted =>
         {
-            if (++answers > 1 || life != _life)
+            if (++responses > 1 || generation != _generation)
             {
                 throw new InvalidOperationException($"node {Id}: a proposal was answered twice, or by another life");
             }
 
-            Unanswered--;
+            Outstanding--;
             if (isCommitted && events.OfType<TopicCreated>().Any(topic => Log.State.Image.Topic(topic.TopicId) is null))
             {
                 throw new InvalidOperationException($"node {Id}: a proposal is answered as committed and not in the state");
@@ -120,10 +120,10 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
     }
 
     /// <summary>Requests a membership change; the leader may reject it as too early.</summary>
-    public void Change(MembershipChange change) => Live(() => Log.Do(replica =>
+    public void Change(MembershipChange change) => RunOrCrash(() => Log.Do(replica =>
         Assert.True(replica.Change(change) is ChangeOutcome.Accepted or ChangeOutcome.EpochNotCommitted or ChangeOutcome.ChangePending or ChangeOutcome.NotCaughtUp)));
 
-    public void ChangeSomething(ReplicaId other) => Live(() => Log.Do(replica =>
+    public void ChangeSomething(ReplicaId other) => RunOrCrash(() => Log.Do(replica =>
     {
         if (world.Chance(0.5))
         {
@@ -171,7 +171,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
     void IMetadataLogHost.WriteSnapshot(MetadataSnapshot snapshot)
     {
         world.Count("snapshot");
-        After(world.IsWild && world.Chance(0.3) ? world.Random.Next(8000) : world.Random.Next(1, 50), () =>
+        After(world.InjectsFaults && world.Chance(0.3) ? world.Random.Next(8000) : world.Random.Next(1, 50), () =>
         {
             var isWritten = true;
             try
@@ -222,7 +222,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
 
     void IMetadataLogHost.RoleChanged(RaftRole role, ReplicaId? leader)
     {
-        if (Unanswered > 0 && role != RaftRole.Leader && !Log.IsLeading)
+        if (Outstanding > 0 && role != RaftRole.Leader && !Log.IsLeading)
         {
             world.Count("role change with proposals on the way");
         }
@@ -236,7 +236,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
                 world.CheckCommitted(this, Log.Tip, "tip");
             }
 
-            if (world.IsWild)
+            if (world.InjectsFaults)
             {
                 world.Propose(this);
             }
@@ -249,9 +249,9 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
 
     private void Tick()
     {
-        var life = _life;
+        var generation = _generation;
         Log.Do(replica => replica.Tick());
-        if (life != _life)
+        if (generation != _generation)
         {
             return;    // the node has crashed
         }
@@ -262,12 +262,12 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
 
     private void After(long milliseconds, Action act)
     {
-        var life = _life;
+        var generation = _generation;
         world.Time.After(milliseconds, () =>
         {
-            if (life == _life)
+            if (generation == _generation)
             {
-                Live(act);
+                RunOrCrash(act);
             }
         });
     }
@@ -282,7 +282,7 @@ internal sealed class MetadataNode(MetadataWorld world, ReplicaId id, Raft.Membe
     /// <summary>With nothing in flight, the proposed state equals the committed state.</summary>
     private void CheckTip()
     {
-        if (!IsAlive || !Log.IsLeading || Unanswered > 0 || Log.Replica.IsBusy || Log.State.Image.Version != Log.Replica.End)
+        if (!IsAlive || !Log.IsLeading || Outstanding > 0 || Log.Replica.IsBusy || Log.State.Image.Version != Log.Replica.End)
         {
             return;
         }

@@ -9,13 +9,13 @@ public sealed class MetadataSimulationTests(ITestOutputHelper output)
     /// <summary>Set these environment variables to run more seeds, or a single one.</summary>
     private static readonly int FirstSeed = Setting("METADATA_SIMULATION_SEED", 1);
     private static readonly int Seeds = Setting("METADATA_SIMULATION_SEEDS", 200);
-    private static readonly int TroubleMs = Setting("METADATA_SIMULATION_MS", 20_000);
+    private static readonly int FaultPhaseMs = Setting("METADATA_SIMULATION_MS", 20_000);
 
     /// <summary>Events that must occur for the simulation to be meaningful.</summary>
-    private static readonly string[] Occasions = ["crash", "disk failure", "snapshot", "fetch", "from snapshot", "leader", "committed", "refused"];
+    private static readonly string[] RequiredEvents = ["crash", "disk failure", "snapshot", "fetch", "from snapshot", "leader", "committed", "refused"];
 
     [Fact]
-    public void What_is_committed_stays_and_is_the_same_everywhere()
+    public void Committed_metadata_is_durable_and_identical_on_all_nodes()
     {
         var counts = new Dictionary<string, int>();
         for (var seed = FirstSeed; seed < FirstSeed + Seeds; seed++)
@@ -30,7 +30,7 @@ public sealed class MetadataSimulationTests(ITestOutputHelper output)
         output.WriteLine(string.Join(", ", counts.OrderBy(count => count.Key).Select(count => $"{count.Value} {count.Key}")));
         if (Seeds >= 100)
         {
-            Assert.All(Occasions, what => Assert.True(counts.GetValueOrDefault(what) >= 20, $"only {counts.GetValueOrDefault(what)} times {what}"));
+            Assert.All(RequiredEvents, what => Assert.True(counts.GetValueOrDefault(what) >= 20, $"only {counts.GetValueOrDefault(what)} times {what}"));
         }
     }
 
@@ -39,7 +39,7 @@ public sealed class MetadataSimulationTests(ITestOutputHelper output)
         var world = new MetadataWorld(seed);
         try
         {
-            world.Run(TroubleMs);
+            world.Run(FaultPhaseMs);
             return world;
         }
         catch (Exception failure)

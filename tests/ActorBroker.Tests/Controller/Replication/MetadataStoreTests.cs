@@ -13,7 +13,7 @@ public sealed class MetadataStoreTests
     private readonly SimulatedTime _time = new();
 
     [Fact]
-    public void What_is_flushed_is_there_after_a_crash_and_what_follows_is_whole_or_gone()
+    public void Flushed_records_survive_a_crash_and_later_ones_are_complete_or_absent()
     {
         foreach (var kind in Enum.GetValues<CrashKind>())
         {
@@ -34,7 +34,7 @@ public sealed class MetadataStoreTests
     }
 
     [Fact]
-    public void A_crash_at_any_step_to_a_new_snapshot_keeps_old_or_new() => CrashAtEveryStep(
+    public void Crash_at_any_step_of_a_snapshot_keeps_the_old_or_the_new_one() => CrashAtEveryStep(
         disk =>
         {
             var store = Open(disk);
@@ -105,7 +105,7 @@ public sealed class MetadataStoreTests
     [InlineData(5)]
     [InlineData(30)]
     [InlineData(50)]
-    public void A_crash_at_any_step_to_a_new_beginning_leaves_the_old_log_or_the_new_one(int oldEnd)
+    public void Crash_at_any_step_of_a_log_reset_leaves_the_old_log_or_the_new_one(int oldEnd)
     {
         var others = new[] { new EpochStart(1, 0), new EpochStart(3, 4) };
         CrashAtEveryStep(
@@ -136,7 +136,7 @@ public sealed class MetadataStoreTests
     }
 
     [Fact]
-    public void Records_behind_a_new_beginning_are_there_after_a_crash()
+    public void Records_after_a_log_reset_survive_a_crash()
     {
         var store = Open(_disk);
         Append(store, 0, 5, epoch: 1);
@@ -154,7 +154,7 @@ public sealed class MetadataStoreTests
     }
 
     [Fact]
-    public void A_snapshot_that_is_older_than_the_logs_start_is_no_snapshot_of_this_log()
+    public void Snapshot_older_than_the_log_start_is_not_used()
     {
         var store = Open(_disk);
         Append(store, 0, 20, epoch: 1);
@@ -172,7 +172,7 @@ public sealed class MetadataStoreTests
     }
 
     [Fact]
-    public void A_damaged_snapshot_keeps_the_log_closed_and_untouched()
+    public void Corrupt_snapshot_fails_the_open_and_leaves_the_log_untouched()
     {
         var store = Open(_disk);
         Append(store, 0, 20, epoch: 1);
@@ -191,7 +191,7 @@ public sealed class MetadataStoreTests
     }
 
     [Fact]
-    public void A_record_that_lacks_something_is_damage_at_its_place_whatever_its_checksum_says()
+    public void Incomplete_record_is_reported_as_corrupt_despite_a_valid_checksum()
     {
         using var store = Open(_disk);
         Append(store, 0, 5, epoch: 1);

@@ -34,7 +34,7 @@ internal sealed class MetadataWorld
     public IReadOnlyList<MetadataNode> Nodes { get; }
 
     /// <summary>Whether faults are injected.</summary>
-    public bool IsWild { get; private set; }
+    public bool InjectsFaults { get; private set; }
 
     /// <summary>Topics whose creation was acknowledged.</summary>
     public List<(Guid Id, string Name)> Committed { get; } = [];
@@ -54,22 +54,22 @@ internal sealed class MetadataWorld
     /// <summary>Injects faults for a while, then heals; checks that nothing was lost.</summary>
     public void Run(int troubleMs)
     {
-        IsWild = true;
+        InjectsFaults = true;
         foreach (var node in Nodes)
         {
             node.Start();
         }
 
         Time.After(1, ProposeSomewhere);
-        Time.After(500, MakeTrouble);
+        Time.After(500, InjectFault);
         Time.RunUntil(troubleMs);
-        BecomeCalm();
+        StopFaults();
         Converge();
     }
 
-    public void BecomeCalm()
+    public void StopFaults()
     {
-        IsWild = false;
+        InjectsFaults = false;
         _cut.Clear();
         foreach (var node in Nodes)
         {
@@ -80,19 +80,19 @@ internal sealed class MetadataWorld
 
     public void Send(int from, int to, Action<MetadataNode> arrive)
     {
-        for (var copies = IsWild && Chance(0.02) ? 2 : 1; copies > 0; copies--)
+        for (var copies = InjectsFaults && Chance(0.02) ? 2 : 1; copies > 0; copies--)
         {
-            if (_cut.Contains((from, to)) || (IsWild && Chance(0.03)))
+            if (_cut.Contains((from, to)) || (InjectsFaults && Chance(0.03)))
             {
                 continue;
             }
 
-            var delay = IsWild && Chance(0.03) ? Random.Next(1, 3000) : Random.Next(1, 30);
+            var delay = InjectsFaults && Chance(0.03) ? Random.Next(1, 3000) : Random.Next(1, 30);
             Time.After(delay, () =>
             {
                 if (Nodes[to - 1] is { IsAlive: true } node)
                 {
-                    node.Live(() => arrive(node));
+                    node.RunOrCrash(() => arrive(node));
                 }
             });
         }
@@ -145,7 +145,7 @@ internal sealed class MetadataWorld
             if (isCommitted)
             {
                 Committed.Add((id, name));
-                if (IsWild && Chance(0.2))
+                if (InjectsFaults && Chance(0.2))
                 {
                     Propose(node);    // a commit callback may propose immediately
                 }
@@ -156,9 +156,9 @@ internal sealed class MetadataWorld
     private void ProposeSomewhere()
     {
         var node = Nodes[Random.Next(Nodes.Count)];
-        if (IsWild && node.IsAlive && (node.Log.IsLeading || Chance(0.05)))
+        if (InjectsFaults && node.IsAlive && (node.Log.IsLeading || Chance(0.05)))
         {
-            node.Live(() =>
+            node.RunOrCrash(() =>
             {
                 for (var i = Random.Next(1, 4); i > 0; i--)
                 {
@@ -167,15 +167,15 @@ internal sealed class MetadataWorld
             });
         }
 
-        if (IsWild)
+        if (InjectsFaults)
         {
             Time.After(Random.Next(1, 200), ProposeSomewhere);
         }
     }
 
-    private void MakeTrouble()
+    private void InjectFault()
     {
-        if (!IsWild)
+        if (!InjectsFaults)
         {
             return;
         }
@@ -209,14 +209,14 @@ internal sealed class MetadataWorld
                 break;
         }
 
-        Time.After(Random.Next(100, 1500), MakeTrouble);
+        Time.After(Random.Next(100, 1500), InjectFault);
     }
 
     /// <summary>After healing, all nodes converge and stay identical.</summary>
     private void Converge()
     {
-        const int PatienceMs = 60_000;
-        var until = Time.Now + PatienceMs;
+        const int TimeoutMs = 60_000;
+        var until = Time.Now + TimeoutMs;
         Time.RunUntil(Time.Now + 5_000);
         var last = _proposals;
         while (!HasConverged() || last == _proposals)
@@ -228,7 +228,7 @@ internal sealed class MetadataWorld
 
             if (last == _proposals && Leader is { } leader)
             {
-                leader.Live(() => Propose(leader));    // a node truncates uncommitted records only when new ones replace them
+                leader.RunOrCrash(() => Propose(leader));    // a node truncates uncommitted records only when new ones replace them
             }
 
             Time.RunUntil(Time.Now + 500);
@@ -238,9 +238,9 @@ internal sealed class MetadataWorld
         {
             CheckState(node, node.Log.State);
             CheckCommitted(node, node.Log.State, "last state");
-            if (MetadataText.WithoutVersion(node.Log.State) != MetadataText.WithoutVersion(node.Log.Tip) || node.Unanswered > 0)
+            if (MetadataText.WithoutVersion(node.Log.State) != MetadataText.WithoutVersion(node.Log.Tip) || node.Outstanding > 0)
             {
-                throw new InvalidOperationException($"node {node.Id} has {node.Unanswered} proposals without an answer, or a tip that is not its state");
+                throw new InvalidOperationException($"node {node.Id} has {node.Outstanding} proposals without an answer, or a tip that is not its state");
             }
         }
     }

@@ -8,17 +8,17 @@ namespace ActorBroker.Tests.Controller.Replication;
 public sealed class SnapshotFetcherTests
 {
     private static readonly Guid Cluster = new(1, 2, 3, new byte[8]);
-    private readonly List<FetchSnapshotPart> _asked = [];
+    private readonly List<FetchSnapshotPart> _requests = [];
     private readonly SnapshotFetcher _fetcher;
     private TimeSpan _now = TimeSpan.FromHours(1);
 
     private (MetadataSnapshot? Snapshot, long Missed) _end = (null, -1);
 
     public SnapshotFetcherTests() => _fetcher = new SnapshotFetcher(
-        (_, ask) => _asked.Add(ask), () => _now, (end, snapshot) => _end = (snapshot, snapshot is null ? end : -1));
+        (_, ask) => _requests.Add(ask), () => _now, (end, snapshot) => _end = (snapshot, snapshot is null ? end : -1));
 
     [Fact]
-    public void A_snapshot_of_several_parts_arrives_whole_though_parts_are_lost_and_doubled()
+    public void Chunked_snapshot_arrives_intact_despite_lost_and_duplicated_chunks()
     {
         var snapshot = Large();
         var bytes = snapshot.ToBytes();
@@ -35,11 +35,11 @@ public sealed class SnapshotFetcherTests
         Assert.Equal(-1, missed);
         Assert.Equal(bytes.Length, fetched!.ToBytes().Length);
         Assert.False(_fetcher.IsFetching);
-        Assert.Equal([0, 1, 2, 2], _asked.Select(ask => ask.Position / SnapshotFetcher.PartBytes));
+        Assert.Equal([0, 1, 2, 2], _requests.Select(ask => ask.Position / SnapshotFetcher.PartBytes));
     }
 
     [Fact]
-    public void A_snapshot_that_the_leader_has_not_is_missed()
+    public void Fetch_fails_if_the_leader_lacks_the_snapshot()
     {
         _fetcher.Begin(Cluster, new ReplicaId(1), 9);
 
@@ -48,7 +48,7 @@ public sealed class SnapshotFetcherTests
     }
 
     [Fact]
-    public void A_leader_that_is_silent_is_given_up()
+    public void Fetch_from_an_unresponsive_leader_times_out()
     {
         _fetcher.Begin(Cluster, new ReplicaId(1), 9);
         for (var seconds = 0; _fetcher.IsFetching && seconds < 60; seconds++)
@@ -58,11 +58,11 @@ public sealed class SnapshotFetcherTests
         }
 
         Assert.Equal((null, 9), _end);
-        Assert.InRange(_asked.Count, 2, 20);
+        Assert.InRange(_requests.Count, 2, 20);
     }
 
     [Fact]
-    public void Damaged_bytes_and_another_snapshot_are_missed()
+    public void Fetch_fails_on_corrupt_bytes_or_a_different_snapshot()
     {
         var bytes = Large().ToBytes();
         bytes[^1] ^= 1;
@@ -101,7 +101,7 @@ public sealed class SnapshotFetcherTests
         (MetadataSnapshot? Snapshot, long Missed) result = (null, -1);
         while (_fetcher.IsFetching)
         {
-            result = OnPart(Part(bytes, _asked[^1].Position) with { EndOffset = end });
+            result = OnPart(Part(bytes, _requests[^1].Position) with { EndOffset = end });
         }
 
         return result;

@@ -33,7 +33,7 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
     }
 
     [Fact]
-    public void A_member_hears_what_it_has_once_that_is_stored()
+    public void Member_gets_its_assignment_only_after_it_is_stored()
     {
         _groups.Tell(Beat("a", 0), Client);
         var append = _log.ExpectMsg<Append>();
@@ -43,14 +43,14 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
         Assert.Equal("t", Assert.Single(stored.Topics).Name);
 
         Stored(append);
-        Assert.Equal(2, Client.ExpectMsg<ConsumerHeartbeatAnswered>().Assigned!.Count);
+        Assert.Equal(2, Client.ExpectMsg<ConsumerHeartbeatResponded>().Assigned!.Count);
         _groups.Tell(Beat("a", 1), Client);
-        Assert.Null(Client.ExpectMsg<ConsumerHeartbeatAnswered>().Assigned);
+        Assert.Null(Client.ExpectMsg<ConsumerHeartbeatResponded>().Assigned);
         ExpectNothing(_log);
     }
 
     [Fact]
-    public void What_comes_while_a_change_is_stored_is_stored_together()
+    public void Changes_during_a_write_are_batched()
     {
         _groups.Tell(Beat("a", 0), Client);
         var first = _log.ExpectMsg<Append>();
@@ -58,15 +58,15 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
         _groups.Tell(Beat("c", 0), Client);
         ExpectNothing(_log);
         Stored(first);
-        Assert.Equal("a", Client.ExpectMsg<ConsumerHeartbeatAnswered>().MemberId);
+        Assert.Equal("a", Client.ExpectMsg<ConsumerHeartbeatResponded>().MemberId);
         var second = _log.ExpectMsg<Append>();
         Assert.Equal(3, Table(second).Consumers.Group("g").Epoch);
         Stored(second);
-        Assert.Equal(["b", "c"], Client.ReceiveN(2).Cast<ConsumerHeartbeatAnswered>().Select(answer => answer.MemberId));
+        Assert.Equal(["b", "c"], Client.ReceiveN(2).Cast<ConsumerHeartbeatResponded>().Select(response => response.MemberId));
     }
 
     [Fact]
-    public void What_cannot_be_stored_is_refused_tried_again_and_told_then()
+    public void Failed_write_returns_an_error_and_a_retry_delivers_the_change()
     {
         _groups.Tell(Beat("a", 0), Client);
         var append = _log.ExpectMsg<Append>();
@@ -79,11 +79,11 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
         Assert.Equal(2, Table(again).Consumers.Group("g").Find("a")!.Assigned.Count);
         Stored(again);
         _groups.Tell(Beat("a", 1), Client);
-        Assert.Equal(2, Client.ExpectMsg<ConsumerHeartbeatAnswered>().Assigned!.Count);
+        Assert.Equal(2, Client.ExpectMsg<ConsumerHeartbeatResponded>().Assigned!.Count);
     }
 
     [Fact]
-    public void Who_waits_hears_that_the_coordinator_is_none_any_more()
+    public void Pending_requests_fail_when_the_coordinator_resigns()
     {
         _groups.Tell(Beat("a", 0), Client);
         _log.ExpectMsg<Append>().Batch.Dispose();
@@ -94,7 +94,7 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
     }
 
     [Fact]
-    public void Of_a_member_that_is_gone_nothing_stays()
+    public void Departed_member_leaves_no_records()
     {
         _groups.Tell(Beat("a", 0), Client);
         var joined = _log.ExpectMsg<Append>();
@@ -110,7 +110,7 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
 
     /// <summary>The matching topics are not stored: the next coordinator must resolve the pattern before it revokes anything.</summary>
     [Fact]
-    public async Task A_pattern_means_the_same_topics_at_the_next_coordinator()
+    public async Task Pattern_matches_the_same_topics_after_a_coordinator_failover()
     {
         var group = new ConsumerGroup("g", GroupDriver.Settings);
         var topics = new FixedTopics();
@@ -146,10 +146,10 @@ public sealed class ConsumerGroupCoordinatorTests : SessionKit
             return false;
         });
 
-        Assert.Equal((1, null), reply is ConsumerHeartbeatAnswered answer ? (answer.Epoch, answer.Assigned) : default);
+        Assert.Equal((1, null), reply is ConsumerHeartbeatResponded response ? (response.Epoch, response.Assigned) : default);
         Clock.Advance(TimeSpan.FromMilliseconds(300));
         _groups.Tell(Beat("a", 1), Client);
-        Assert.Equal(1, Client.ExpectMsg<ConsumerHeartbeatAnswered>().Epoch);
+        Assert.Equal(1, Client.ExpectMsg<ConsumerHeartbeatResponded>().Epoch);
         ExpectNothing(_log);
     }
 

@@ -86,7 +86,7 @@ internal sealed class ConsumerGroupDriver(int membersMax = 1000)
         return Store() ? reply : new GroupRefused(reply.Id, GroupError.CoordinatorNotAvailable);
     }
 
-    public ConsumerHeartbeatAnswered Ask(ConsumerHeartbeat command) => Assert.IsType<ConsumerHeartbeatAnswered>(Send(command));
+    public ConsumerHeartbeatResponded Ask(ConsumerHeartbeat command) => Assert.IsType<ConsumerHeartbeatResponded>(Send(command));
 
     /// <summary>Advances time; members act when they are due.</summary>
     public void Pass(double seconds)

@@ -9,7 +9,7 @@ public sealed class ConsumerGroupPropertyTests
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void A_partition_has_one_reader_and_all_is_shared_out_once_nothing_changes_any_more(bool withFailures, bool withClassicMembers)
+    public void Partition_has_one_owner_and_all_are_assigned_once_the_group_is_stable(bool withFailures, bool withClassicMembers)
     {
         for (var seed = 0; seed < 60; seed++)
         {
@@ -47,7 +47,7 @@ public sealed class ConsumerGroupPropertyTests
         driver.FailsToStore = () => false;
         driver.Pass(50);    // the sessions of departed members expire
         driver.Settle(120);
-        CheckShares(driver);
+        CheckAssignments(driver);
         var epoch = driver.Group.Epoch;
         driver.Pass(60);
         Assert.Equal(epoch, driver.Group.Epoch);
@@ -101,7 +101,7 @@ public sealed class ConsumerGroupPropertyTests
     }
 
     /// <summary>Every subscribed partition has an owner.</summary>
-    private static void CheckShares(ConsumerGroupDriver driver)
+    private static void CheckAssignments(ConsumerGroupDriver driver)
     {
         var wanted = driver.Consumers.SelectMany(consumer => driver.Topics.TopicsOf(consumer.Subscription)).Distinct()
             .SelectMany(topic => Enumerable.Range(0, topic.Partitions).Select(number => new GroupPartition(topic.Id, number)));

@@ -24,7 +24,7 @@ public sealed class ConsumerGroupRecordsTests
     }
 
     [Fact]
-    public void A_group_is_read_as_it_was_whatever_the_order()
+    public void Group_is_restored_from_records_in_any_order()
     {
         var group = Group();
         foreach (var records in new[] { ConsumerGroupRecords.All(group), ConsumerGroupRecords.All(group).Reverse() })
@@ -36,7 +36,7 @@ public sealed class ConsumerGroupRecordsTests
     }
 
     [Fact]
-    public void A_group_is_of_the_protocol_that_was_written_last()
+    public void Last_written_record_decides_the_group_protocol()
     {
         var table = new GroupTable(GroupDriver.Settings);
         var classic = (Key: GroupRecords.GroupKey("g"), Value: GroupRecords.GroupValue(new Group("g", GroupDriver.Settings), 0));
@@ -55,7 +55,7 @@ public sealed class ConsumerGroupRecordsTests
     [InlineData("0003 0001", "0000 00000007 00")]
     [InlineData("0005 0001 67", "0000 00000007 00")]
     [InlineData("0003 0001 67", "00")]
-    public void What_is_no_such_record_is_told(string key, string value) =>
+    public void Invalid_record_is_reported(string key, string value) =>
         Assert.False(GroupRecords.Apply(new GroupTable(GroupDriver.Settings), Bytes(key), Bytes(value)));
 
     private static ConsumerGroup Group()

@@ -22,7 +22,7 @@ public sealed class ConsumerGroupScaleTests
 
     /// <summary>Each new member takes partitions from a few members and leaves the others alone.</summary>
     [Fact]
-    public void Who_comes_to_a_large_group_disturbs_few()
+    public void Joining_a_large_group_affects_few_members()
     {
         var driver = new ConsumerGroupDriver();
         driver.Topics.Set("t", 1200);

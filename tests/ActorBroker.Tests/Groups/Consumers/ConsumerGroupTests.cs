@@ -11,11 +11,11 @@ public sealed class ConsumerGroupTests
     public ConsumerGroupTests() => _driver.Topics.Set("t", 4);
 
     [Fact]
-    public void The_first_member_gets_all_partitions_with_its_first_answer()
+    public void First_member_gets_all_partitions_in_its_first_response()
     {
-        var answer = _driver.Ask(Join("a"));
+        var response = _driver.Ask(Join("a"));
 
-        Assert.Equal((GroupError.None, "a", 1, 4), (answer.Error, answer.MemberId, answer.Epoch, answer.Assigned!.Count));
+        Assert.Equal((GroupError.None, "a", 1, 4), (response.Error, response.MemberId, response.Epoch, response.Assigned!.Count));
         Assert.Equal("Stable", _driver.Group.State);
     }
 
@@ -23,7 +23,7 @@ public sealed class ConsumerGroupTests
     public void A_member_without_an_id_gets_one() => Assert.Equal(36, _driver.Ask(Join("")).MemberId.Length);
 
     [Fact]
-    public void What_is_unchanged_is_not_repeated_unless_a_member_repeats_itself()
+    public void Unchanged_assignment_is_resent_only_on_a_full_heartbeat()
     {
         var owned = _driver.Ask(Join("a")).Assigned;
         Assert.Null(_driver.Ask(Beat("a", 1)).Assigned);
@@ -33,7 +33,7 @@ public sealed class ConsumerGroupTests
 
     /// <summary>The steps: a smaller assignment in the old epoch, the acknowledged revocation, the new epoch. Only then does the other member get the partition.</summary>
     [Fact]
-    public void A_partition_moves_once_its_owner_has_given_it_up()
+    public void Partition_is_reassigned_after_its_owner_revokes_it()
     {
         var all = _driver.Ask(Join("a")).Assigned!;
         var second = _driver.Ask(Join("b"));
@@ -52,7 +52,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public void Who_does_not_give_up_in_time_is_taken_out()
+    public void Member_that_does_not_revoke_in_time_is_removed()
     {
         _driver.Ask(Join("a"));
         _driver.Ask(Join("b"));
@@ -67,7 +67,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public void Who_falls_silent_is_taken_out()
+    public void Member_without_heartbeats_is_removed()
     {
         _driver.Ask(Join("a"));
         _driver.Pass(44);
@@ -93,7 +93,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public void New_partitions_are_handed_out_and_those_of_a_deleted_topic_taken_back()
+    public void New_partitions_are_assigned_and_those_of_a_deleted_topic_revoked()
     {
         _driver.Topics.Set("u", 1);
         var consumer = _driver.Join("a", Subscription.To(["t", "u"]));
@@ -106,7 +106,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public void A_pattern_means_the_topics_that_come_later_too()
+    public void Pattern_matches_topics_created_later()
     {
         var consumer = _driver.Join("a", Subscription.To([], "ord.*"));
         Assert.Empty(consumer.Owned);
@@ -117,7 +117,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public void A_static_member_that_comes_back_has_what_it_had_and_nobody_else_notices()
+    public void Returning_static_member_keeps_its_assignment_without_affecting_others()
     {
         var away = _driver.Join("a", "t", "one");
         var other = _driver.Join("b", "t", "two");
@@ -136,7 +136,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public void A_static_member_that_stays_away_loses_its_place()
+    public void Static_member_that_does_not_return_is_removed()
     {
         var away = _driver.Join("a", "t", "one");
         var other = _driver.Join("b", "t");
@@ -149,7 +149,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public void What_a_member_may_not_do_is_refused_with_a_reason()
+    public void Invalid_member_request_is_rejected_with_a_reason()
     {
         Refused(GroupError.UnknownMember, Beat("ghost", 3));
         Refused(GroupError.UnsupportedAssignor, Join("a") with { Assignor = "sticky" });
@@ -161,14 +161,14 @@ public sealed class ConsumerGroupTests
 
         void Refused(GroupError error, ConsumerHeartbeat command)
         {
-            var answer = _driver.Ask(command);
-            Assert.Equal(error, answer.Error);
-            Assert.NotEmpty(answer.Message!);
+            var response = _driver.Ask(command);
+            Assert.Equal(error, response.Error);
+            Assert.NotEmpty(response.Message!);
         }
     }
 
     [Fact]
-    public void A_full_group_takes_nobody_but_who_is_back()
+    public void Full_group_accepts_only_returning_members()
     {
         var driver = new ConsumerGroupDriver(membersMax: 2);
         driver.Topics.Set("t", 2);
@@ -182,7 +182,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public void Positions_are_committed_and_asked_for_in_the_members_own_epoch()
+    public void Offsets_are_committed_and_fetched_in_the_member_epoch()
     {
         Assert.Equal(GroupError.None, Commit("", -1));
         _driver.Ask(Join("a"));
@@ -203,7 +203,7 @@ public sealed class ConsumerGroupTests
     [Theory]
     [InlineData(false, 45)]
     [InlineData(true, 10)]
-    public void Who_died_with_the_coordinators_node_is_waited_for_as_long_as_its_client_needs_to_come_back(bool endsWithConnection, int seconds)
+    public void Member_lost_with_the_coordinator_node_gets_time_to_reconnect(bool endsWithConnection, int seconds)
     {
         _driver.Topics.Set("t", 4);
         var (dead, alive) = (new SimulatedConsumer("a", Subscription.To(["t"])) { EndsWithConnection = endsWithConnection }, new SimulatedConsumer("b", Subscription.To(["t"])) { EndsWithConnection = endsWithConnection });
@@ -238,7 +238,7 @@ public sealed class ConsumerGroupTests
     }
 
     [Fact]
-    public void Most_votes_decide_who_shares_out()
+    public void Assignor_is_chosen_by_most_votes()
     {
         Assert.Equal("uniform", _driver.Group.Assignor);
         _driver.Join("a", "t", assignor: "range");

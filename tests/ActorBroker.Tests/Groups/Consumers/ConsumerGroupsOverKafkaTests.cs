@@ -27,7 +27,7 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
     [Theory]
     [InlineData(0)]
     [InlineData(1)]
-    public async Task A_member_joins_beats_commits_and_leaves_in_every_version(short version)
+    public async Task Member_joins_heartbeats_commits_and_leaves_in_every_version(short version)
     {
         var join = Join("g", version == 0 ? "" : "me");
         var joined = await AskAsync(join, version);
@@ -48,7 +48,7 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_asks_for_it_is_gone_soon_after_its_connection_unless_it_is_back()
+    public async Task Member_that_opts_in_is_removed_soon_after_a_disconnect_unless_it_reconnects()
     {
         using var first = await KafkaClient.ConnectAsync(_node);
         using var second = await KafkaClient.ConnectAsync(_node);
@@ -87,7 +87,7 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_missing_or_wrong_is_refused_and_said()
+    public async Task Missing_or_invalid_fields_are_rejected_with_a_message()
     {
         await RefusedAsync(ErrorCode.InvalidRequest, Join("", "me"));
         await RefusedAsync(ErrorCode.InvalidRequest, Join("g", ""));
@@ -107,14 +107,14 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
 
         async Task RefusedAsync(ErrorCode error, ConsumerGroupHeartbeatRequest request)
         {
-            var answer = await AskAsync(request, 1);
-            Assert.Equal(error, (ErrorCode)answer.ErrorCode);
-            Assert.NotEmpty(answer.ErrorMessage!);
+            var response = await AskAsync(request, 1);
+            Assert.Equal(error, (ErrorCode)response.ErrorCode);
+            Assert.NotEmpty(response.ErrorMessage!);
         }
     }
 
     [Fact]
-    public async Task A_pattern_finds_topics_and_those_that_come_later()
+    public async Task Pattern_matches_existing_and_later_topics()
     {
         await _client.CreateTopicAsync("other");
         await AskAsync(Join("g", "me", request => (request.SubscribedTopicNames, request.SubscribedTopicRegex) = (null, "t|t-.*|__.*")), 1);
@@ -153,7 +153,7 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_group_is_deleted_when_nobody_is_in_it_and_positions_when_nobody_reads_the_topic()
+    public async Task Only_empty_groups_and_offsets_of_unsubscribed_topics_can_be_deleted()
     {
         await _client.CreateTopicAsync("unread");
         Assert.Equal(0, (await _client.AskAsync<OffsetCommitResponse>(GroupRequests.Commit("g", "unread", (0, 1)), 8)).Topics[0].Partitions[0].ErrorCode);
@@ -175,7 +175,7 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_group_whose_members_are_no_consumers_stays_what_it_is()
+    public async Task Group_of_non_consumers_is_not_converted()
     {
         var joined = await _client.JoinAsync("g", 5);    // its metadata is no subscription
         Assert.Equal(ErrorCode.GroupIdNotFound, (ErrorCode)(await AskAsync(Join("g", "me"), 1)).ErrorCode);
@@ -183,7 +183,7 @@ public sealed class ConsumerGroupsOverKafkaTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_empty_group_is_of_the_protocol_of_whoever_comes()
+    public async Task Empty_group_takes_the_protocol_of_the_next_member()
     {
         var joined = await _client.JoinAsync("g", 5);
         await _client.AskAsync<LeaveGroupResponse>(new LeaveGroupRequest { GroupId = "g", MemberId = joined.MemberId }, 1);

@@ -9,7 +9,7 @@ public sealed class PartitionAssignorTests
     private static readonly TopicShape U = new("u", new Guid(2, 0, 0, new byte[8]), 7);
 
     [Fact]
-    public void Range_gives_each_topic_out_in_the_same_stretches()
+    public void Range_assigns_the_same_ranges_of_each_topic()
     {
         var shares = new RangeAssignor().Assign([Claimant("b", T, U), Claimant("a", T, U), Claimant("c", T, U)]);
         Assert.Equal([Numbers(T, 3, 4), Numbers(T, 0, 1, 2), Numbers(T, 5, 6)], shares.Select(share => Of(share, T)));
@@ -17,23 +17,23 @@ public sealed class PartitionAssignorTests
     }
 
     [Fact]
-    public void Range_leaves_those_out_for_whom_there_is_nothing()
+    public void Range_leaves_surplus_members_without_partitions()
     {
         var one = T with { Partitions = 1 };
         Assert.Equal([1, 0, 0], new RangeAssignor().Assign([Claimant("a", one), Claimant("b", one), Claimant("c", one)]).Select(share => share.Count));
     }
 
     [Fact]
-    public void Uniform_gives_everyone_as_much_and_moves_no_more_than_that_takes()
+    public void Uniform_balances_with_minimal_movement()
     {
         for (var seed = 0; seed < 200; seed++)
         {
             var random = new Random(seed);
             ImmutableArray<TopicShape> topics = [T with { Partitions = random.Next(1, 20) }, U with { Partitions = random.Next(1, 20) }];
             var total = topics.Sum(topic => topic.Partitions);
-            Claimant[] members = [.. Enumerable.Range(0, random.Next(1, 12)).Select(i => new Claimant($"m{i}", null, topics, PartitionSet.Empty))];
+            AssignmentCandidate[] members = [.. Enumerable.Range(0, random.Next(1, 12)).Select(i => new AssignmentCandidate($"m{i}", null, topics, PartitionSet.Empty))];
             var before = new UniformAssignor().Assign(members);
-            members = [.. members.Zip(before, (member, share) => member with { Before = share }), new Claimant("new", null, topics, PartitionSet.Empty)];
+            members = [.. members.Zip(before, (member, share) => member with { Before = share }), new AssignmentCandidate("new", null, topics, PartitionSet.Empty)];
 
             var after = new UniformAssignor().Assign(members);
 
@@ -45,7 +45,7 @@ public sealed class PartitionAssignorTests
     }
 
     [Fact]
-    public void Uniform_comes_as_near_as_subscriptions_allow()
+    public void Uniform_balances_as_far_as_subscriptions_allow()
     {
         var shares = new UniformAssignor().Assign([Claimant("a", T), Claimant("b", T, U), Claimant("c", T, U), Claimant("d", U)]);
         Assert.All(shares, share => Assert.InRange(share.Count, 3, 4));
@@ -54,7 +54,7 @@ public sealed class PartitionAssignorTests
         Assert.Equal([7, 0], new UniformAssignor().Assign([Claimant("a", T), Claimant("b")]).Select(share => share.Count));
     }
 
-    private static Claimant Claimant(string id, params TopicShape[] topics) => new(id, null, [.. topics], PartitionSet.Empty);
+    private static AssignmentCandidate Claimant(string id, params TopicShape[] topics) => new(id, null, [.. topics], PartitionSet.Empty);
 
     private static PartitionSet Numbers(TopicShape topic, params int[] numbers) => PartitionSet.Of(numbers.Select(number => new GroupPartition(topic.Id, number)));
 

@@ -34,7 +34,7 @@ internal sealed class SimulatedClassicConsumer(string clientId, Subscription sub
             Wanted = null;
         }
 
-        if (_mustJoin || send(new GroupHeartbeat(default, "g", Epoch, _memberId, null)) is not GroupAnswered { Error: GroupError.None } answer)
+        if (_mustJoin || send(new GroupHeartbeat(default, "g", Epoch, _memberId, null)) is not GroupAnswered { Error: GroupError.None } response)
         {
             Join(send, image, now);
         }
@@ -70,7 +70,7 @@ internal sealed class SimulatedClassicConsumer(string clientId, Subscription sub
             return;
         }
 
-        var assigned = ClassicBlobs.ReadAssignment(synced.Assignment, image)!;
+        var assigned = ClassicProtocolCodec.ReadAssignment(synced.Assignment, image)!;
         var isLess = !Owned.IsWithin(assigned);
         (Owned, Wanted) = isLess ? (Owned, assigned) : (assigned, null);
         _mustJoin = isLess;

@@ -8,8 +8,8 @@ namespace ActorBroker.Tests.Groups.Consumers;
 /// <summary>A member that acts like a real client: it sends only changes, revokes before it acquires, and sends heartbeats when the coordinator requires.</summary>
 internal class SimulatedConsumer(string id, Subscription subscription, string? instance = null, string? assignor = null)
 {
-    private PartitionSet? _toldOwned;
-    private bool _mustTellAll = true;
+    private PartitionSet? _reportedOwned;
+    private bool _mustSendFullState = true;
 
     public virtual string Id => id;
 
@@ -41,12 +41,12 @@ internal class SimulatedConsumer(string id, Subscription subscription, string? i
     public virtual void Subscribe(Subscription subscription, long now)
     {
         Subscription = subscription;
-        _mustTellAll = true;
+        _mustSendFullState = true;
         NextAt = now;
     }
 
     /// <summary>Sends the request that is due.</summary>
-    public virtual void Act(Func<IGroupCommand, IReply> send, ClusterImage image, long now) => Hear(send(Next(now)), now);
+    public virtual void Act(Func<IGroupCommand, IReply> send, ClusterImage image, long now) => OnResponse(send(Next(now)), now);
 
     private ConsumerHeartbeat Next(long now)
     {
@@ -57,10 +57,10 @@ internal class SimulatedConsumer(string id, Subscription subscription, string? i
             Wanted = null;
         }
 
-        var isFull = Epoch == 0 || _mustTellAll;
-        var owned = isFull || !Owned.Equals(_toldOwned) ? Owned : null;
-        _toldOwned = Owned;
-        _mustTellAll = false;
+        var isFull = Epoch == 0 || _mustSendFullState;
+        var owned = isFull || !Owned.Equals(_reportedOwned) ? Owned : null;
+        _reportedOwned = Owned;
+        _mustSendFullState = false;
         NextAt = now + 5000;
         return new ConsumerHeartbeat(new RequestId(Heartbeats, 0), "g", Id, Epoch, InstanceId, null, "client", "host",
             isFull ? TimeSpan.FromSeconds(60) : null, isFull ? Subscription.Names : null, isFull ? Subscription.Pattern ?? "" : null, isFull ? assignor : null, owned)
@@ -71,27 +71,27 @@ internal class SimulatedConsumer(string id, Subscription subscription, string? i
 
     /// <returns>Null if it leaves without a request.</returns>
     public virtual ConsumerHeartbeat? Leaving(bool isForAWhile) => new(
-        default, "g", Id, isForAWhile ? ConsumerHeartbeat.LeaveForAWhile : ConsumerHeartbeat.Leave, InstanceId, null, "client", "host", null, null, null, null, null);
+        default, "g", Id, isForAWhile ? ConsumerHeartbeat.LeaveTemporarily : ConsumerHeartbeat.Leave, InstanceId, null, "client", "host", null, null, null, null, null);
 
-    private void Hear(IReply reply, long now)
+    private void OnResponse(IReply reply, long now)
     {
-        if (reply is not ConsumerHeartbeatAnswered answer || answer.Error is not (GroupError.None or GroupError.UnknownMember or GroupError.FencedEpoch))
+        if (reply is not ConsumerHeartbeatResponded response || response.Error is not (GroupError.None or GroupError.UnknownMember or GroupError.FencedEpoch))
         {
             // The change was not stored: resend the full state.
-            _mustTellAll = true;
+            _mustSendFullState = true;
             NextAt = now + 100;
             return;
         }
 
-        if (answer.Error != GroupError.None)
+        if (response.Error != GroupError.None)
         {
             (Owned, Wanted, Epoch, NextAt) = (PartitionSet.Empty, null, 0, now);
             return;
         }
 
-        Epoch = answer.Epoch;
-        NextAt = now + (long)answer.Interval.TotalMilliseconds;
-        if (answer.Assigned is not { } assigned || assigned.Equals(Owned))
+        Epoch = response.Epoch;
+        NextAt = now + (long)response.Interval.TotalMilliseconds;
+        if (response.Assigned is not { } assigned || assigned.Equals(Owned))
         {
             return;
         }

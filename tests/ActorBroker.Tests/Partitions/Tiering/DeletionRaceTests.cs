@@ -44,15 +44,15 @@ public sealed class DeletionRaceTests
         await using var trio = await StartAsync(1, "remote.log.copy.disable=true");
         await trio.StoreAsync(1, "a");
         using var consumer = Akka.Actor.Inbox.Create(trio[1].System);
-        var (partition, patience) = (trio[1].Directory.Find(ReplicaTrio.Name)!.Actor, TimeSpan.FromSeconds(30));
+        var (partition, timeout) = (trio[1].Directory.Find(ReplicaTrio.Name)!.Actor, TimeSpan.FromSeconds(30));
         consumer.Send(partition, From(0) with { BytesMin = 1 << 20 });
-        Assert.IsType<FetchParked>(await consumer.ReceiveAsync(patience));
+        Assert.IsType<FetchParked>(await consumer.ReceiveAsync(timeout));
 
         trio.Configure("remote.log.copy.disable", "false");
         await trio.OffloadedAsync();
         consumer.Send(partition, new CompleteFetch(default));
 
-        var fetched = Assert.IsType<Fetched>(await consumer.ReceiveAsync(patience));
+        var fetched = Assert.IsType<Fetched>(await consumer.ReceiveAsync(timeout));
         Assert.Equal((0, 1), (BatchView.Of(fetched.Batches!).BaseOffset.Value, fetched.Next.Value));
     }
 

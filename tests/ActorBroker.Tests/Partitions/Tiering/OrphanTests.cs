@@ -20,7 +20,7 @@ public sealed class OrphanTests
 
         foreach (var delay in (TimeSpan[])[TimeSpan.FromSeconds(30), TimeSpan.FromDays(1)])
         {
-            await Eventually.TrueAsync(() => trio[1].Directory.Find(ReplicaTrio.Name)!.Actor is PartitionRef { IsAsleep: true });
+            await Eventually.TrueAsync(() => trio[1].Directory.Find(ReplicaTrio.Name)!.Actor is PartitionRef { IsPassivated: true });
             trio.Bucket.Set(Beside(trio.Names()[0], new(1, 1, 1)), "late"u8.ToArray());
             ((FakeTimeProvider)trio.Clock).AdjustTime(trio.Clock.GetUtcNow() + delay);
             trio[1].Partitions.Tell(new ApplyRetention(), null);

@@ -64,7 +64,7 @@ public sealed class RemoteRetentionTests
 
     /// <summary>redpanda-data/redpanda#26052.</summary>
     [Fact]
-    public async Task Uploads_go_on_after_a_deletion_into_a_batch_that_was_not_uploaded()
+    public async Task Uploads_continue_after_a_deletion_inside_a_batch_that_was_not_uploaded()
     {
         await using var trio = await StartAsync(3);
         await trio.OffloadAsync("uploaded");
@@ -132,7 +132,7 @@ public sealed class RemoteRetentionTests
     }
 
     [Fact]
-    public async Task Uploads_go_on_during_a_compaction_pass()
+    public async Task Uploads_continue_during_a_compaction_pass()
     {
         await using var trio = await StartAsync(1, Compacted);
         var hanging = trio.HangAsync(ObjectOperation.Read);

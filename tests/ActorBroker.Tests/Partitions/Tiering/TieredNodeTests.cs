@@ -44,9 +44,9 @@ public sealed class TieredNodeTests
         var both = KafkaRequests.Fetch("t", 0, 0);
         both.Topics.AddRange(KafkaRequests.Fetch("plain", 0, 0).Topics);
 
-        var answers = (await client.AskAsync<FetchResponse>(both, 11)).Responses.Select(topic => topic.Partitions[0]);
+        var responses = (await client.AskAsync<FetchResponse>(both, 11)).Responses.Select(topic => topic.Partitions[0]);
 
-        Assert.Equal([(0, false), (0, true)], answers.Select(each => ((int)each.ErrorCode, each.Records?.Length > 0)));
+        Assert.Equal([(0, false), (0, true)], responses.Select(each => ((int)each.ErrorCode, each.Records?.Length > 0)));
         await Eventually.TrueAsync(async () =>
         {
             clock.Advance(TimeSpan.FromSeconds(1));    // only between fetches
@@ -72,7 +72,7 @@ public sealed class TieredNodeTests
 
         await Eventually.GetAsync(
             () => client.AskAsync<FetchResponse>(KafkaRequests.Fetch("t", 0, 0), 11),
-            answer => (ErrorCode)answer.Responses[0].Partitions[0].ErrorCode == ErrorCode.CorruptMessage);
+            response => (ErrorCode)response.Responses[0].Partitions[0].ErrorCode == ErrorCode.CorruptMessage);
 
         var logged = Assert.IsType<Error>(await log.ReceiveAsync(TimeSpan.FromSeconds(30)));
         Assert.EndsWith("Restore the object, or skip or delete the records before offset 2", $"{logged.Message}", StringComparison.Ordinal);
@@ -129,7 +129,7 @@ public sealed class TieredNodeTests
         Assert.Empty(Directory.GetFileSystemEntries(mount));
         await Eventually.GetAsync(
             () => client.AskAsync<FetchResponse>(KafkaRequests.Fetch("t", 0, 0), 11),
-            answer => (ErrorCode)answer.Responses[0].Partitions[0].ErrorCode == ErrorCode.KafkaStorageError);
+            response => (ErrorCode)response.Responses[0].Partitions[0].ErrorCode == ErrorCode.KafkaStorageError);
 
         Directory.Delete(mount);
         Directory.Move(away, mount);
@@ -166,8 +166,8 @@ public sealed class TieredNodeTests
     private static async Task<long> OffsetAsync(KafkaClient client, string topic, long timestamp)
     {
         var request = new ListOffsetsRequest { Topics = [new() { Name = topic, Partitions = [new() { Timestamp = timestamp }] }] };
-        var answer = (await client.AskAsync<ListOffsetsResponse>(request, 11)).Topics[0].Partitions[0];
-        Assert.Equal(ErrorCode.None, (ErrorCode)answer.ErrorCode);
-        return answer.Offset;
+        var response = (await client.AskAsync<ListOffsetsResponse>(request, 11)).Topics[0].Partitions[0];
+        Assert.Equal(ErrorCode.None, (ErrorCode)response.ErrorCode);
+        return response.Offset;
     }
 }

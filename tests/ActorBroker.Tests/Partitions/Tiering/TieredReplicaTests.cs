@@ -23,7 +23,7 @@ public sealed class TieredReplicaTests
         trio.Bucket.Faults = (_, _) => Failure;
         await trio.StoreAsync(1, "tail");
 
-        await trio.MoveAsync(number: 1, from: 1, to: 2);
+        await trio.ReassignAsync(number: 1, from: 1, to: 2);
         await trio.RestartAndLeadAsync(2);
 
         Assert.Equal(["=tail"], trio.RecordsOf(2));
@@ -41,11 +41,11 @@ public sealed class TieredReplicaTests
         await using var trio = await StartWithAsync(3, ["broker.partition.idle-timeout=100ms"]);
         trio.CutOff(3);
         await trio.OffloadAsync(KafkaRequests.IdempotentBatch(8, 0, "a"));
-        await Eventually.TrueAsync(() => trio[1].Directory.Find(ReplicaTrio.Name)!.Actor is PartitionRef { IsAsleep: true });
+        await Eventually.TrueAsync(() => trio[1].Directory.Find(ReplicaTrio.Name)!.Actor is PartitionRef { IsPassivated: true });
 
         trio.CutOff(3, isCut: false);
 
-        await Eventually.TrueAsync(() => trio[3].Directory.Find(ReplicaTrio.Name)!.Figures!.End == 1);
+        await Eventually.TrueAsync(() => trio[3].Directory.Find(ReplicaTrio.Name)!.Metrics!.End == 1);
         Assert.Equal(1, trio.RootOf(3)?.End.Value);
         await Eventually.TrueAsync(
             async () => await trio.AskAsync(3, new ListProducers(default)) is ProducersListed(_, [{ ProducerId: 8 }]));
@@ -140,7 +140,7 @@ public sealed class TieredReplicaTests
     {
         await using var trio = await StartAsync(1);
         await trio.OffloadAsync("history");
-        await trio.ForgetAllAsync(1);
+        await trio.KillAndWipeAsync(1);
         await trio.RestartAsync(1);
         await trio.LeaderAsync(above: 1, 1);
 

@@ -134,7 +134,7 @@ public sealed class UploadTests
         trio[1].Partitions.Tell(new ApplyRetention(), null);
         await Eventually.TrueAsync(() => trio.Names().Length == 0);
 
-        Task PassivatedAsync() => Eventually.TrueAsync(() => ((PartitionRef)trio[1].Directory.Find(ReplicaTrio.Name)!.Actor).IsAsleep);
+        Task PassivatedAsync() => Eventually.TrueAsync(() => ((PartitionRef)trio[1].Directory.Find(ReplicaTrio.Name)!.Actor).IsPassivated);
     }
 
     [Fact]

@@ -38,7 +38,7 @@ internal sealed record AclFilter(sbyte Resource, string? Name, sbyte Pattern, st
             ? $"resource type {Resource}, pattern type {Pattern}, operation {Operation} or permission type {Permission} is unknown"
             : null;
 
-    public bool Finds(AccessRule rule) =>
+    public bool Matches(AccessRule rule) =>
         (Resource == Any || Resource == (sbyte)rule.Resource)
         && (Operation == Any || Operation == (sbyte)rule.Operation)
         && (Permission == Any || Permission == PermissionOf(rule))

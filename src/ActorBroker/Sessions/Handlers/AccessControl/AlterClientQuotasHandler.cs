@@ -29,7 +29,7 @@ internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuo
                 });
                 if (FindProblem(entry) is { } problem)
                 {
-                    Request.TellRefusal(problem);
+                    Request.LogRejection(problem);
                     Refuse(part, ErrorCode.InvalidRequest, problem);
                     continue;
                 }
@@ -39,7 +39,7 @@ internal sealed class AlterClientQuotasHandler() : RequestHandler<AlterClientQuo
                     Request.Part(part), EntityOf(entry)!, changes, body.ValidateOnly));
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Refuse(int part, ErrorCode error, string message) =>

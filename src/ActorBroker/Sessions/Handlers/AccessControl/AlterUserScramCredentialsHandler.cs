@@ -33,7 +33,7 @@ internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterU
                 {
                     Refuse(part, ErrorCode.DuplicateResource, $"{user.Key} appears in the request more than once for a mechanism");
                 }
-                else if (user.Any(change => change.Credential is not null) && Request.Node.Security.Desk?.IsAdministrator(user.Key) == true)
+                else if (user.Any(change => change.Credential is not null) && Request.Node.Security.Sasl?.IsAdministrator(user.Key) == true)
                 {
                     Refuse(part, ErrorCode.PolicyViolation, $"{user.Key} has the password in broker.security.administrators: put there what `actorbroker users hash` prints, and restart the nodes");
                 }
@@ -44,7 +44,7 @@ internal sealed class AlterUserScramCredentialsHandler() : RequestHandler<AlterU
                 }
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         /// <summary>Does not validate the credential; the controller does.</summary>

@@ -38,7 +38,7 @@ internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(Ap
                 }
                 else
                 {
-                    Request.TellRefusal(problem);
+                    Request.LogRejection(problem);
                 }
             }
 
@@ -47,7 +47,7 @@ internal sealed class CreateAclsHandler() : RequestHandler<CreateAclsRequest>(Ap
                 Ask(0, Request.Node.Metadata.Controller, new ChangeAccess(Request.Part(0), [.. rules], []));
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         private void WarnIfIneffective(AccessRule rule)

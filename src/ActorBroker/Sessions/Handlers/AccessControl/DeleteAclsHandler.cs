@@ -25,12 +25,12 @@ internal sealed class DeleteAclsHandler() : RequestHandler<DeleteAclsRequest>(Ap
                 _response.FilterResults.Add(new() { ErrorMessage = null });
                 if (filter.FindProblem() is { } problem)
                 {
-                    Request.TellRefusal(problem);
+                    Request.LogRejection(problem);
                     Refuse(part, ErrorCode.InvalidRequest, problem);
                     continue;
                 }
 
-                var found = rules.Where(filter.Finds).ToArray();
+                var found = rules.Where(filter.Matches).ToArray();
                 _response.FilterResults[part].MatchingAcls =
                 [
                     .. found.Select(rule => new DeleteAclsResponse.DeleteAclsMatchingAcl
@@ -51,7 +51,7 @@ internal sealed class DeleteAclsHandler() : RequestHandler<DeleteAclsRequest>(Ap
                 }
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Refuse(int part, ErrorCode error, string message)

@@ -11,7 +11,7 @@ internal sealed class DescribeAclsHandler() : RequestHandler<DescribeAclsRequest
         var filter = AclFilter.Of(body);
         if (filter.FindProblem() is { } problem)
         {
-            request.TellRefusal(problem);
+            request.LogRejection(problem);
             request.Reply(new DescribeAclsResponse { ErrorCode = (short)ErrorCode.InvalidRequest, ErrorMessage = problem });
             return;
         }
@@ -21,7 +21,7 @@ internal sealed class DescribeAclsHandler() : RequestHandler<DescribeAclsRequest
             ErrorMessage = null,
             Resources =
             [
-                .. request.Node.Metadata.Current.Access.Rules.Where(filter.Finds).GroupBy(rule => (rule.Resource, rule.Name, rule.IsPrefix)).Select(resource => new DescribeAclsResponse.DescribeAclsResource
+                .. request.Node.Metadata.Current.Access.Rules.Where(filter.Matches).GroupBy(rule => (rule.Resource, rule.Name, rule.IsPrefix)).Select(resource => new DescribeAclsResponse.DescribeAclsResource
                 {
                     ResourceType = (sbyte)resource.Key.Resource,
                     ResourceName = resource.Key.Name,

@@ -15,7 +15,7 @@ internal sealed class DescribeClientQuotasHandler() : RequestHandler<DescribeCli
     {
         if (FindProblem(body.Components) is { } problem)
         {
-            request.TellRefusal(problem);
+            request.LogRejection(problem);
             request.Reply(new DescribeClientQuotasResponse { ErrorCode = (short)ErrorCode.InvalidRequest, ErrorMessage = problem, Entries = null });
             return;
         }

@@ -15,65 +15,65 @@ internal sealed class SaslAuthenticateHandler() : RequestHandler<SaslAuthenticat
 
     protected override void Handle(PendingRequest request, SaslAuthenticateRequest body)
     {
-        if (request.Login.Hear(body.AuthBytes) is not { } hearing)
+        if (request.Authentication.Evaluate(body.AuthBytes) is not { } evaluation)
         {
             const string Why = "authentication must begin with a SASL handshake";
-            request.TellRefusal(Why);
-            request.EndAfterAnswer(TimeSpan.Zero);
+            request.LogRejection(Why);
+            request.EndAfterResponse(TimeSpan.Zero);
             request.Reply(new SaslAuthenticateResponse { ErrorCode = (short)ErrorCode.IllegalSaslState, ErrorMessage = Why });
         }
-        else if (hearing.IsCompletedSuccessfully)
+        else if (evaluation.IsCompletedSuccessfully)
         {
-            Answer(request, hearing.Result);
+            Respond(request, evaluation.Result);
         }
         else
         {
             request.Await(new Call(request), request.Node.Settings.RequestTimeout);
             var id = request.Part(0);
-            hearing.AsTask().PipeTo(request.Session, request.Session, step => new Heard(id, step), _ => new Heard(id, LoginStep.Refused("its credentials could not be verified")));
+            evaluation.AsTask().PipeTo(request.Session, request.Session, step => new StepEvaluated(id, step), _ => new StepEvaluated(id, SaslStep.Refused("its credentials could not be verified")));
         }
     }
 
-    private static void Answer(PendingRequest request, LoginStep step)
+    private static void Respond(PendingRequest request, SaslStep step)
     {
         var lifetime = step.Until is { } until ? until - request.Node.Clock.GetUtcNow() : TimeSpan.MaxValue;
-        var why = request.Login.Take(step, lifetime);
+        var why = request.Authentication.Take(step, lifetime);
         if (step.User is not null || why is not null)
         {
-            request.Audit(AuditTrail.Login, request.Login.Mechanism, why, step.Claimed ?? step.User);
+            request.Audit(AuditTrail.Authentication, request.Authentication.Mechanism, why, step.Claimed ?? step.User);
         }
 
         if (why is null)
         {
             if (step.User is not null)
             {
-                request.LoggedIn();
+                request.OnAuthenticated();
             }
 
             request.Reply(new SaslAuthenticateResponse
             {
                 ErrorMessage = null,
-                AuthBytes = step.Answer,
+                AuthBytes = step.Response,
                 SessionLifetimeMs = lifetime == TimeSpan.MaxValue ? 0 : Math.Max(1, (long)lifetime.TotalMilliseconds),
             });
             return;
         }
 
-        request.TellRefusal(why);
-        request.EndAfterAnswer(RefusalDelay);
+        request.LogRejection(why);
+        request.EndAfterResponse(RefusalDelay);
         request.Reply(new SaslAuthenticateResponse { ErrorCode = (short)ErrorCode.SaslAuthenticationFailed, ErrorMessage = $"authentication failed: {why}" });
     }
 
     private sealed class Call(PendingRequest request) : IReplyTarget
     {
-        public void OnReply(IReply reply) => Answer(request, ((Heard)reply).Step);
+        public void OnReply(IReply reply) => Respond(request, ((StepEvaluated)reply).Step);
 
-        public void OnTimeout() => Answer(request, LoginStep.Refused("validation of its token timed out"));
+        public void OnTimeout() => Respond(request, SaslStep.Refused("validation of its token timed out"));
 
         public void OnAbandoned()
         {
         }
     }
 
-    private sealed record Heard(RequestId Id, LoginStep Step) : IReply;
+    private sealed record StepEvaluated(RequestId Id, SaslStep Step) : IReply;
 }

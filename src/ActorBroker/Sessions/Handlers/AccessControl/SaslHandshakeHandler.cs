@@ -12,17 +12,17 @@ internal sealed class SaslHandshakeHandler() : RequestHandler<SaslHandshakeReque
 
     protected override void Handle(PendingRequest request, SaslHandshakeRequest body)
     {
-        var login = request.Login;
-        var error = login.Begin(body.Mechanism, areTokensRaw: request.Header.Version == 0);
+        var authentication = request.Authentication;
+        var error = authentication.Begin(body.Mechanism, areTokensRaw: request.Header.Version == 0);
         if (error != ErrorCode.None)
         {
-            var why = login.Mechanisms.Count == 0 ? NotHere
+            var why = authentication.Mechanisms.Count == 0 ? NotHere
                 : error == ErrorCode.IllegalSaslState ? "authentication has already begun"
-                : $"there is no mechanism {body.Mechanism} here; {string.Join(", ", login.Mechanisms)} can be used";
-            request.TellRefusal(why);
-            request.Audit(AuditTrail.Login, body.Mechanism, why);
+                : $"there is no mechanism {body.Mechanism} here; {string.Join(", ", authentication.Mechanisms)} can be used";
+            request.LogRejection(why);
+            request.Audit(AuditTrail.Authentication, body.Mechanism, why);
         }
 
-        request.Reply(new SaslHandshakeResponse { ErrorCode = (short)error, Mechanisms = [.. login.Mechanisms] });
+        request.Reply(new SaslHandshakeResponse { ErrorCode = (short)error, Mechanisms = [.. authentication.Mechanisms] });
     }
 }

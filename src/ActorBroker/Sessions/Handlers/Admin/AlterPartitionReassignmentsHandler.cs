@@ -2,7 +2,7 @@ using ActorBroker.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
-using PartitionAnswer = ActorBroker.Kafka.Messages.AlterPartitionReassignmentsResponse.ReassignablePartitionResponse;
+using PartitionResult = ActorBroker.Kafka.Messages.AlterPartitionReassignmentsResponse.ReassignablePartitionResponse;
 
 namespace ActorBroker.Sessions.Handlers.Admin;
 
@@ -17,7 +17,7 @@ internal sealed class AlterPartitionReassignmentsHandler()
         private readonly AlterPartitionReassignmentsResponse _response = new();
 
         /// <summary>One for each target of the command, in its order.</summary>
-        private readonly List<PartitionAnswer> _asked = [];
+        private readonly List<PartitionResult> _submitted = [];
 
         protected override IResponse Response => _response;
 
@@ -28,47 +28,47 @@ internal sealed class AlterPartitionReassignmentsHandler()
             var targets = new Dictionary<TopicPartition, PartitionTarget>();
             foreach (var topic in body.Topics)
             {
-                var answers = new AlterPartitionReassignmentsResponse.ReassignableTopicResponse { Name = topic.Name };
-                _response.Responses.Add(answers);
+                var responses = new AlterPartitionReassignmentsResponse.ReassignableTopicResponse { Name = topic.Name };
+                _response.Responses.Add(responses);
                 foreach (var partition in topic.Partitions)
                 {
-                    var answer = new PartitionAnswer { PartitionIndex = partition.PartitionIndex };
-                    answers.Partitions.Add(answer);
+                    var response = new PartitionResult { PartitionIndex = partition.PartitionIndex };
+                    responses.Partitions.Add(response);
                     var name = new TopicPartition(topic.Name, partition.PartitionIndex);
                     if (partition.Replicas is { Count: 0 })
                     {
                         // An empty list is not "cancel": that is null.
-                        Refuse(answer, ErrorCode.InvalidReplicaAssignment, $"{name}: a partition needs at least one replica", isMistake: true);
+                        Refuse(response, ErrorCode.InvalidReplicaAssignment, $"{name}: a partition needs at least one replica", isMistake: true);
                     }
                     else if (!targets.TryAdd(name, new PartitionTarget(name, [.. (partition.Replicas ?? []).Select(node => new NodeId(node))])))
                     {
-                        Refuse(answer, ErrorCode.InvalidRequest, $"{name} is named twice", isMistake: true);
+                        Refuse(response, ErrorCode.InvalidRequest, $"{name} is named twice", isMistake: true);
                     }
                     else
                     {
-                        _asked.Add(answer);
+                        _submitted.Add(response);
                     }
                 }
             }
 
-            if (_asked.Count > 0)
+            if (_submitted.Count > 0)
             {
                 Ask(0, Request.Node.Metadata.Controller, new MovePartitions(Request.Part(0), [.. targets.Values]));
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
         {
             if (reply is MovesPlanned planned)
             {
-                Check.That(planned.Refusals.Length == _asked.Count);
-                for (var i = 0; i < _asked.Count; i++)
+                Check.That(planned.Refusals.Length == _submitted.Count);
+                for (var i = 0; i < _submitted.Count; i++)
                 {
                     if (planned.Refusals[i] is { } refusal)
                     {
-                        Refuse(_asked[i], refusal.Error.ToErrorCode(), refusal.Message, refusal.Error.IsMistake());
+                        Refuse(_submitted[i], refusal.Error.ToErrorCode(), refusal.Message, refusal.Error.IsMistake());
                     }
                 }
             }
@@ -78,24 +78,24 @@ internal sealed class AlterPartitionReassignmentsHandler()
             }
         }
 
-        protected override void TimedOut(int part) => RefuseAll(ErrorCode.RequestTimedOut, ControllerCall.NoAnswer);
+        protected override void TimedOut(int part) => RefuseAll(ErrorCode.RequestTimedOut, ControllerCall.NoResponse);
 
         private void RefuseAll(ErrorCode error, string message)
         {
             _response.ErrorCode = (short)error;
             _response.ErrorMessage = message;
-            _asked.ForEach(answer => Refuse(answer, error, message, isMistake: false));    // GatherCall has already logged it
+            _submitted.ForEach(response => Refuse(response, error, message, isMistake: false));    // GatherCall has already logged it
         }
 
-        private void Refuse(PartitionAnswer answer, ErrorCode error, string message, bool isMistake)
+        private void Refuse(PartitionResult response, ErrorCode error, string message, bool isMistake)
         {
             if (isMistake)
             {
-                Request.TellRefusal(message);
+                Request.LogRejection(message);
             }
 
-            answer.ErrorCode = (short)error;
-            answer.ErrorMessage = message;
+            response.ErrorCode = (short)error;
+            response.ErrorMessage = message;
         }
     }
 }

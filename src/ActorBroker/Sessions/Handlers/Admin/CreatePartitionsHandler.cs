@@ -36,7 +36,7 @@ internal sealed class CreatePartitionsHandler() : RequestHandler<CreatePartition
                 Ask(part, Request.Node.Metadata.Controller, new CreatePartitions(Request.Part(part), topic.Name, topic.Count, assignment, body.ValidateOnly));
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Refuse(int part, ErrorCode error, string message) =>

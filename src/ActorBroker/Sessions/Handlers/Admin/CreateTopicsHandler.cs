@@ -25,13 +25,13 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
             var twice = body.Topics.GroupBy(topic => topic.Name, StringComparer.Ordinal).Where(group => group.Count() > 1).Select(group => group.Key).ToHashSet();
             foreach (var topic in body.Topics)
             {
-                var answer = new CreateTopicsResponse.CreatableTopicResult { Name = topic.Name };
-                _response.Topics.Add(answer);
-                if (Wrong(topic, twice, body.ValidateOnly, out var assignment) is { } wrong)
+                var response = new CreateTopicsResponse.CreatableTopicResult { Name = topic.Name };
+                _response.Topics.Add(response);
+                if (FindError(topic, twice, body.ValidateOnly, out var assignment) is { } wrong)
                 {
-                    answer.ErrorCode = (short)wrong.Error;
-                    answer.ErrorMessage = wrong.Message;
-                    Request.TellRefusal(wrong.Message);
+                    response.ErrorCode = (short)wrong.Error;
+                    response.ErrorMessage = wrong.Message;
+                    Request.LogRejection(wrong.Message);
                     continue;
                 }
 
@@ -42,25 +42,25 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
                     Request.Part(part), topic.Name, topic.NumPartitions, topic.ReplicationFactor, assignment, configs, body.ValidateOnly, IsInternal: false));
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
         {
-            var answer = _response.Topics[part];
+            var response = _response.Topics[part];
             if (reply is TopicReady ready)
             {
-                answer.TopicId = ready.Topic.Id;
-                answer.NumPartitions = ready.Topic.Partitions.Length;
-                answer.ReplicationFactor = (short)(ready.Topic.Partition(0)?.Replicas.Length ?? -1);
-                if (!Request.Login.Rights.Allows(AccessOperation.DescribeConfigs, ResourceKind.Topic, answer.Name))
+                response.TopicId = ready.Topic.Id;
+                response.NumPartitions = ready.Topic.Partitions.Length;
+                response.ReplicationFactor = (short)(ready.Topic.Partition(0)?.Replicas.Length ?? -1);
+                if (!Request.Authentication.Permissions.Allows(AccessOperation.DescribeConfigs, ResourceKind.Topic, response.Name))
                 {
-                    answer.TopicConfigErrorCode = (short)ErrorCode.TopicAuthorizationFailed;    // KIP-525
+                    response.TopicConfigErrorCode = (short)ErrorCode.TopicAuthorizationFailed;    // KIP-525
                     return;
                 }
 
                 var sources = SettingSources.Of(Request.Node, ready.Topic);
-                answer.Configs = [.. TopicSetting.All.Values.OrderBy(setting => setting.Name, StringComparer.Ordinal).Select(setting =>
+                response.Configs = [.. TopicSetting.All.Values.OrderBy(setting => setting.Name, StringComparer.Ordinal).Select(setting =>
                 {
                     var inForce = sources.Of(setting)[0];
                     return new CreateTopicsResponse.CreatableTopicConfigs { Name = setting.Name, Value = inForce.Value, ConfigSource = (sbyte)inForce.Source };
@@ -68,14 +68,14 @@ internal sealed class CreateTopicsHandler() : RequestHandler<CreateTopicsRequest
             }
             else if (reply is ControllerRefused refused)
             {
-                answer.ErrorCode = (short)refused.Error.ToErrorCode();
-                answer.ErrorMessage = refused.Message;
+                response.ErrorCode = (short)refused.Error.ToErrorCode();
+                response.ErrorMessage = refused.Message;
             }
         }
 
         protected override void TimedOut(int part) => _response.Topics[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
 
-        private static (ErrorCode Error, string Message)? Wrong(
+        private static (ErrorCode Error, string Message)? FindError(
             CreateTopicsRequest.CreatableTopic topic, HashSet<string> twice, bool validateOnly, out ImmutableArray<ImmutableArray<NodeId>> assignment)
         {
             assignment = [];

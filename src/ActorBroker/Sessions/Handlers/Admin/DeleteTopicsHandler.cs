@@ -36,21 +36,21 @@ internal sealed class DeleteTopicsHandler() : RequestHandler<DeleteTopicsRequest
                 }
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
         {
-            var answer = _response.Responses[part];
+            var response = _response.Responses[part];
             if (reply is TopicGone gone)
             {
-                answer.TopicId = gone.TopicId;
+                response.TopicId = gone.TopicId;
             }
             else if (reply is ControllerRefused refused)
             {
-                var isUnknownId = refused.Error == ControllerError.UnknownTopic && answer.TopicId != Guid.Empty;
-                answer.ErrorCode = (short)(isUnknownId ? ErrorCode.UnknownTopicId : refused.Error.ToErrorCode());
-                answer.ErrorMessage = refused.Message;
+                var isUnknownId = refused.Error == ControllerError.UnknownTopic && response.TopicId != Guid.Empty;
+                response.ErrorCode = (short)(isUnknownId ? ErrorCode.UnknownTopicId : refused.Error.ToErrorCode());
+                response.ErrorMessage = refused.Message;
             }
         }
 
@@ -58,24 +58,24 @@ internal sealed class DeleteTopicsHandler() : RequestHandler<DeleteTopicsRequest
 
         private void Delete(string? name, Guid topicId)
         {
-            var answer = new DeleteTopicsResponse.DeletableTopicResult { Name = name, TopicId = topicId };
-            _response.Responses.Add(answer);
+            var response = new DeleteTopicsResponse.DeletableTopicResult { Name = name, TopicId = topicId };
+            _response.Responses.Add(response);
             if (name is null || topicId != Guid.Empty)
             {
                 if (Request.Node.Metadata.Current.Topic(topicId) is not { } topic)
                 {
-                    answer.ErrorCode = (short)ErrorCode.UnknownTopicId;
+                    response.ErrorCode = (short)ErrorCode.UnknownTopicId;
                     return;
                 }
 
-                name = answer.Name = topic.Name;
+                name = response.Name = topic.Name;
             }
 
             if (TopicNames.IsInternal(name))
             {
-                answer.ErrorCode = (short)ErrorCode.InvalidTopicException;
-                answer.ErrorMessage = $"{name} is an internal topic";
-                Request.TellRefusal(answer.ErrorMessage);
+                response.ErrorCode = (short)ErrorCode.InvalidTopicException;
+                response.ErrorMessage = $"{name} is an internal topic";
+                Request.LogRejection(response.ErrorMessage);
                 return;
             }
 

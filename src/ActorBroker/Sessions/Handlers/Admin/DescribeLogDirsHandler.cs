@@ -2,8 +2,8 @@ using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
 using ActorBroker.Partitions;
-using FolderAnswer = ActorBroker.Kafka.Messages.DescribeLogDirsResponse.DescribeLogDirsResult;
-using TopicAnswer = ActorBroker.Kafka.Messages.DescribeLogDirsResponse.DescribeLogDirsTopic;
+using FolderResult = ActorBroker.Kafka.Messages.DescribeLogDirsResponse.DescribeLogDirsResult;
+using TopicResult = ActorBroker.Kafka.Messages.DescribeLogDirsResponse.DescribeLogDirsTopic;
 
 namespace ActorBroker.Sessions.Handlers.Admin;
 
@@ -18,8 +18,8 @@ internal sealed class DescribeLogDirsHandler() : RequestHandler<DescribeLogDirsR
         private const int Disk = 0;
 
         private readonly DescribeLogDirsResponse _response = new();
-        private readonly FolderAnswer _folder = new() { LogDir = request.Node.Storage.DataFolder };
-        private readonly SortedDictionary<string, TopicAnswer> _topics = new(StringComparer.Ordinal);
+        private readonly FolderResult _folder = new() { LogDir = request.Node.Storage.DataFolder };
+        private readonly SortedDictionary<string, TopicResult> _topics = new(StringComparer.Ordinal);
         private readonly List<TopicPartition> _asked = [];
 
         protected override IResponse Response => _response;
@@ -47,7 +47,7 @@ internal sealed class DescribeLogDirsHandler() : RequestHandler<DescribeLogDirsR
                 }
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
@@ -60,13 +60,13 @@ internal sealed class DescribeLogDirsHandler() : RequestHandler<DescribeLogDirsR
             else if (reply is LogMeasured log)
             {
                 var (topic, number) = _asked[part - 1];
-                if (!_topics.TryGetValue(topic, out var answer))
+                if (!_topics.TryGetValue(topic, out var response))
                 {
-                    _topics.Add(topic, answer = new TopicAnswer { Name = topic });
+                    _topics.Add(topic, response = new TopicResult { Name = topic });
                 }
 
                 // A replica never ends before its own high watermark, so its lag is 0. With one log directory there are no future replicas.
-                answer.Partitions.Add(new() { PartitionIndex = number, PartitionSize = log.Bytes, OffsetLag = 0, IsFutureKey = false });
+                response.Partitions.Add(new() { PartitionIndex = number, PartitionSize = log.Bytes, OffsetLag = 0, IsFutureKey = false });
             }
         }
 
@@ -90,7 +90,7 @@ internal sealed class DescribeLogDirsHandler() : RequestHandler<DescribeLogDirsR
         {
             if (route.Fenced is not null)
             {
-                _response.Results.Add(new FolderAnswer { LogDir = Request.Node.Storage.FolderOf(name), ErrorCode = (short)ErrorCode.KafkaStorageError });
+                _response.Results.Add(new FolderResult { LogDir = Request.Node.Storage.FolderOf(name), ErrorCode = (short)ErrorCode.KafkaStorageError });
                 return;
             }
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ActorBroker.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
-using PartitionAnswer = ActorBroker.Kafka.Messages.DescribeQuorumResponse.QuorumPartitionResponse;
+using PartitionResult = ActorBroker.Kafka.Messages.DescribeQuorumResponse.QuorumPartitionResponse;
 
 namespace ActorBroker.Sessions.Handlers.Admin;
 
@@ -14,7 +14,7 @@ internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumReq
     private sealed class Call(PendingRequest request) : GatherCall(request)
     {
         private readonly DescribeQuorumResponse _response = new();
-        private readonly List<PartitionAnswer> _asked = [];
+        private readonly List<PartitionResult> _asked = [];
         private DateTimeOffset _now;
 
         protected override IResponse Response => _response;
@@ -23,19 +23,19 @@ internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumReq
         {
             foreach (var topic in body.Topics)
             {
-                var answers = new DescribeQuorumResponse.QuorumTopicResponse { TopicName = topic.TopicName };
-                _response.Topics.Add(answers);
+                var responses = new DescribeQuorumResponse.QuorumTopicResponse { TopicName = topic.TopicName };
+                _response.Topics.Add(responses);
                 foreach (var partition in topic.Partitions)
                 {
-                    var answer = new PartitionAnswer { PartitionIndex = partition.PartitionIndex, LeaderId = -1, LeaderEpoch = -1, HighWatermark = -1 };
-                    answers.Partitions.Add(answer);
-                    if (topic.TopicName == OwnNames.ClusterMetadata && partition.PartitionIndex == 0)
+                    var response = new PartitionResult { PartitionIndex = partition.PartitionIndex, LeaderId = -1, LeaderEpoch = -1, HighWatermark = -1 };
+                    responses.Partitions.Add(response);
+                    if (topic.TopicName == InternalNames.ClusterMetadata && partition.PartitionIndex == 0)
                     {
-                        _asked.Add(answer);
+                        _asked.Add(response);
                     }
                     else
                     {
-                        answer.ErrorCode = (short)ErrorCode.UnknownTopicOrPartition;
+                        response.ErrorCode = (short)ErrorCode.UnknownTopicOrPartition;
                     }
                 }
             }
@@ -45,7 +45,7 @@ internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumReq
                 Ask(0, Request.Node.Metadata.Controller, new DescribeQuorum(Request.Part(0)));
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
@@ -53,7 +53,7 @@ internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumReq
             if (reply is QuorumDescribed quorum)
             {
                 _now = Request.Node.Clock.GetUtcNow();
-                _asked.ForEach(answer => Describe(quorum, answer));
+                _asked.ForEach(response => Describe(quorum, response));
                 var nodes = Request.Node.Metadata.Current.Nodes;
                 foreach (var node in quorum.Voters.Select(voter => voter.Node).Distinct().Where(nodes.ContainsKey).Select(id => nodes[id]))
                 {
@@ -71,15 +71,15 @@ internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumReq
             }
         }
 
-        protected override void TimedOut(int part) => Refuse(ErrorCode.RequestTimedOut, ControllerCall.NoAnswer);
+        protected override void TimedOut(int part) => Refuse(ErrorCode.RequestTimedOut, ControllerCall.NoResponse);
 
-        private void Describe(QuorumDescribed quorum, PartitionAnswer answer)
+        private void Describe(QuorumDescribed quorum, PartitionResult response)
         {
-            answer.LeaderId = quorum.Leader.Value;
-            answer.LeaderEpoch = quorum.Epoch;
-            answer.HighWatermark = quorum.HighWatermark;
-            answer.CurrentVoters = Replicas(quorum.Voters);
-            answer.Observers = Replicas(quorum.Observers);
+            response.LeaderId = quorum.Leader.Value;
+            response.LeaderEpoch = quorum.Epoch;
+            response.HighWatermark = quorum.HighWatermark;
+            response.CurrentVoters = Replicas(quorum.Voters);
+            response.Observers = Replicas(quorum.Observers);
         }
 
         private List<DescribeQuorumResponse.QuorumReplicaState> Replicas(ImmutableArray<QuorumReplica> replicas) =>
@@ -95,6 +95,6 @@ internal sealed class DescribeQuorumHandler() : RequestHandler<DescribeQuorumReq
         ];
 
         private void Refuse(ErrorCode error, string message) =>
-            _asked.ForEach(answer => (answer.ErrorCode, answer.ErrorMessage) = ((short)error, message));
+            _asked.ForEach(response => (response.ErrorCode, response.ErrorMessage) = ((short)error, message));
     }
 }

@@ -3,7 +3,7 @@ using ActorBroker.Controller;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
-using PartitionAnswer = ActorBroker.Kafka.Messages.ElectLeadersResponse.PartitionResultData;
+using PartitionResult = ActorBroker.Kafka.Messages.ElectLeadersResponse.PartitionResultData;
 
 namespace ActorBroker.Sessions.Handlers.Admin;
 
@@ -16,14 +16,14 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
     protected override void Handle(PendingRequest request, ElectLeadersRequest body) => new Call(request).Start(body);
 
     /// <summary>The result for a partition that gets no election, or null if it needs one.</summary>
-    private static PartitionAnswer? Answer(ClusterImage image, TopicPartition name, bool isPreferred)
+    private static PartitionResult? Respond(ClusterImage image, TopicPartition name, bool isPreferred)
     {
         var (error, message) = image.Partition(name) is not { } partition ? (ErrorCode.UnknownTopicOrPartition, "there is no such partition")
             : isPreferred ? Preference(image, partition)
             : image.LeaderOf(partition) is var leader && leader != NodeId.None && partition.HasMajority(image.IsOnline)
                 ? (ErrorCode.ElectionNotNeeded, $"node {leader} leads it")
             : (ErrorCode.None, "");
-        return error == ErrorCode.None ? null : new PartitionAnswer { PartitionId = name.Partition, ErrorCode = (short)error, ErrorMessage = message };
+        return error == ErrorCode.None ? null : new PartitionResult { PartitionId = name.Partition, ErrorCode = (short)error, ErrorMessage = message };
     }
 
     private static (ErrorCode Error, string Message) Preference(ClusterImage image, PartitionImage partition)
@@ -41,7 +41,7 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
         private readonly ElectLeadersResponse _response = new();
 
         /// <summary>One for each partition of the command, in its order.</summary>
-        private readonly List<PartitionAnswer> _asked = [];
+        private readonly List<PartitionResult> _submitted = [];
         private ElectLeadersRequest? _postponed;
 
         protected override IResponse Response => _response;
@@ -51,7 +51,7 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
             if (body.ElectionType is not (Preferred or Unclean))
             {
                 _response.ErrorCode = (short)ErrorCode.InvalidRequest;
-                Request.TellRefusal($"there is no election of type {body.ElectionType}");
+                Request.LogRejection($"there is no election of type {body.ElectionType}");
                 Request.Reply(_response);
                 return;
             }
@@ -68,13 +68,13 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
                 Elect(body);
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         private void Elect(ElectLeadersRequest body)
         {
             var isPreferred = body.ElectionType == Preferred;
-            var elected = Sort(Request.Node.Metadata.Current, body.TopicPartitions, isPreferred);
+            var elected = SelectForElection(Request.Node.Metadata.Current, body.TopicPartitions, isPreferred);
             if (elected.Count > 0)
             {
                 Ask(0, Request.Node.Metadata.Controller, isPreferred ? new ElectPreferred(Request.Part(0), [.. elected]) : new ElectRemaining(Request.Part(0), [.. elected]));
@@ -89,10 +89,10 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
             }
             else if (reply is MovesPlanned { Refusals: var refusals })
             {
-                Check.That(refusals.Length == _asked.Count);
-                for (var i = 0; i < _asked.Count; i++)
+                Check.That(refusals.Length == _submitted.Count);
+                for (var i = 0; i < _submitted.Count; i++)
                 {
-                    (_asked[i].ErrorCode, _asked[i].ErrorMessage) = refusals[i] is { } refusal ? ((short)refusal.Error.ToErrorCode(), refusal.Message) : ((short)0, null);
+                    (_submitted[i].ErrorCode, _submitted[i].ErrorMessage) = refusals[i] is { } refusal ? ((short)refusal.Error.ToErrorCode(), refusal.Message) : ((short)0, null);
                 }
             }
             else if (reply is ControllerRefused refused)
@@ -105,30 +105,30 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
 
         /// <summary>Fills in the results of partitions that get no election.</summary>
         /// <returns>The partitions that need one.</returns>
-        private List<TopicPartition> Sort(ClusterImage image, List<ElectLeadersRequest.TopicPartitionsData>? chosen, bool isPreferred)
+        private List<TopicPartition> SelectForElection(ClusterImage image, List<ElectLeadersRequest.TopicPartitionsData>? chosen, bool isPreferred)
         {
             List<TopicPartition> elected = [];
             var names = chosen?.Select(topic => (topic.Topic, Partitions: topic.Partitions.Distinct()))
                 ?? image.Topics.Values.OrderBy(topic => topic.Name, StringComparer.Ordinal).Select(topic => (topic.Name, topic.Partitions.Select(partition => partition.Number)));
             foreach (var (topic, partitions) in names)
             {
-                List<PartitionAnswer> results = [];
+                List<PartitionResult> results = [];
                 foreach (var number in partitions)
                 {
                     var name = new TopicPartition(topic, number);
-                    var answer = Answer(image, name, isPreferred);
-                    if (answer is null)
+                    var response = Respond(image, name, isPreferred);
+                    if (response is null)
                     {
-                        answer = new PartitionAnswer { PartitionId = number };
-                        _asked.Add(answer);
+                        response = new PartitionResult { PartitionId = number };
+                        _submitted.Add(response);
                         elected.Add(name);
                     }
-                    else if (chosen is null && answer.ErrorCode == (short)ErrorCode.ElectionNotNeeded)
+                    else if (chosen is null && response.ErrorCode == (short)ErrorCode.ElectionNotNeeded)
                     {
                         continue;    // Kafka omits these when the request names no partitions
                     }
 
-                    results.Add(answer);
+                    results.Add(response);
                 }
 
                 if (results.Count > 0)
@@ -142,14 +142,14 @@ internal sealed class ElectLeadersHandler() : RequestHandler<ElectLeadersRequest
 
         private void RefuseAll(ErrorCode error, string message)
         {
-            if (_asked.Count == 0)
+            if (_submitted.Count == 0)
             {
                 _response.ErrorCode = (short)error;
             }
 
-            foreach (var answer in _asked)
+            foreach (var response in _submitted)
             {
-                (answer.ErrorCode, answer.ErrorMessage) = ((short)error, message);
+                (response.ErrorCode, response.ErrorMessage) = ((short)error, message);
             }
         }
     }

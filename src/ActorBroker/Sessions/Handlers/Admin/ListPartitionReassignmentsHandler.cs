@@ -36,7 +36,7 @@ internal sealed class ListPartitionReassignmentsHandler()
 
     private static void Add(ListPartitionReassignmentsResponse response, ClusterImage image, TopicImage topic, IEnumerable<PartitionImage> partitions)
     {
-        ListPartitionReassignmentsResponse.OngoingTopicReassignment? moving = null;
+        ListPartitionReassignmentsResponse.OngoingTopicReassignment? ongoing = null;
         foreach (var partition in partitions)
         {
             if (Reassignment.Of(image, partition) is not { } left)
@@ -44,13 +44,13 @@ internal sealed class ListPartitionReassignmentsHandler()
                 continue;
             }
 
-            if (moving is null)
+            if (ongoing is null)
             {
-                moving = new() { Name = topic.Name };
-                response.Topics.Add(moving);
+                ongoing = new() { Name = topic.Name };
+                response.Topics.Add(ongoing);
             }
 
-            moving.Partitions.Add(new()
+            ongoing.Partitions.Add(new()
             {
                 PartitionIndex = partition.Number,
                 Replicas = [.. partition.Replicas.Union(left.Adding).Select(node => node.Value)],

@@ -19,7 +19,7 @@ internal sealed class UnregisterBrokerHandler() : RequestHandler<UnregisterBroke
         public void Start(UnregisterBrokerRequest body)
         {
             Ask(0, Request.Node.Metadata.Controller, new RemoveNode(Request.Part(0), new NodeId(body.BrokerId), body.MayLoseData));
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
@@ -36,6 +36,6 @@ internal sealed class UnregisterBrokerHandler() : RequestHandler<UnregisterBroke
         }
 
         protected override void TimedOut(int part) =>
-            (_response.ErrorCode, _response.ErrorMessage) = ((short)ErrorCode.RequestTimedOut, ControllerCall.NoAnswer);
+            (_response.ErrorCode, _response.ErrorMessage) = ((short)ErrorCode.RequestTimedOut, ControllerCall.NoResponse);
     }
 }

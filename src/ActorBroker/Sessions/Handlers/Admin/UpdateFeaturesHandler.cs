@@ -25,7 +25,7 @@ internal sealed class UpdateFeaturesHandler() : RequestHandler<UpdateFeaturesReq
             result.ErrorMessage = level > 0
                 ? $"{update.Feature} is fixed at level {level}: older clients work without a downgrade"
                 : $"this broker has no feature {update.Feature}: it needs none to be upgraded";
-            request.TellRefusal(result.ErrorMessage);
+            request.LogRejection(result.ErrorMessage);
             if (request.Header.Version >= FirstVersionWithOneError)
             {
                 (response.ErrorCode, response.ErrorMessage) = (result.ErrorCode, result.ErrorMessage);

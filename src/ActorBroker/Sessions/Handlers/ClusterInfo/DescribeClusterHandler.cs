@@ -20,14 +20,14 @@ internal sealed class DescribeClusterHandler() : RequestHandler<DescribeClusterR
         };
         if (body.IncludeClusterAuthorizedOperations)
         {
-            response.ClusterAuthorizedOperations = request.Login.Rights.OperationsOn(ResourceKind.Cluster, AccessRule.ClusterName);
+            response.ClusterAuthorizedOperations = request.Authentication.Permissions.OperationsOn(ResourceKind.Cluster, AccessRule.ClusterName);
         }
 
         if (body.EndpointType != BrokerEndpoints)
         {
             response.ErrorCode = (short)ErrorCode.UnsupportedEndpointType;
             response.ErrorMessage = "only broker endpoints are available";
-            request.TellRefusal(response.ErrorMessage);
+            request.LogRejection(response.ErrorMessage);
         }
         else
         {
@@ -40,7 +40,7 @@ internal sealed class DescribeClusterHandler() : RequestHandler<DescribeClusterR
 
         if (body.IncludeFigures)
         {
-            new FiguresCall(request, response).Start();
+            new NodeMetricsCall(request, response).Start();
             return;
         }
 

@@ -4,7 +4,7 @@ using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
 using ActorBroker.Sessions.Handlers.Records;
 using ActorBroker.Topics;
-using Answer = ActorBroker.Kafka.Messages.DescribeTopicPartitionsResponse;
+using Described = ActorBroker.Kafka.Messages.DescribeTopicPartitionsResponse;
 
 namespace ActorBroker.Sessions.Handlers.ClusterInfo;
 
@@ -18,10 +18,10 @@ internal sealed class DescribeTopicPartitionsHandler() : RequestHandler<Describe
     {
         var image = request.Node.Metadata.Current;
         var replicas = new ReplicaLists(image);
-        var response = new Answer();
+        var response = new Described();
         var room = Math.Clamp(body.ResponsePartitionLimit, 1, PartitionsMax);
         var first = body.Cursor is { } cursor ? (Topic: cursor.TopicName, Partition: Math.Max(0, cursor.PartitionIndex)) : (Topic: "", Partition: 0);
-        var names = body.Topics.Count == 0 ? image.Topics.Keys.Where(name => request.Login.Rights.Allows(AccessOperation.Describe, ResourceKind.Topic, name)) : body.Topics.Select(topic => topic.Name).Distinct();
+        var names = body.Topics.Count == 0 ? image.Topics.Keys.Where(name => request.Authentication.Permissions.Allows(AccessOperation.Describe, ResourceKind.Topic, name)) : body.Topics.Select(topic => topic.Name).Distinct();
         foreach (var name in names.Where(name => string.CompareOrdinal(name, first.Topic) >= 0).Order(StringComparer.Ordinal))
         {
             if (room == 0)
@@ -46,7 +46,7 @@ internal sealed class DescribeTopicPartitionsHandler() : RequestHandler<Describe
                 Name = name,
                 TopicId = topic.Id,
                 IsInternal = topic.IsInternal,
-                TopicAuthorizedOperations = request.Login.Rights.OperationsOn(ResourceKind.Topic, name),
+                TopicAuthorizedOperations = request.Authentication.Permissions.OperationsOn(ResourceKind.Topic, name),
                 Partitions = [.. topic.Partitions[from..end].Select(partition => Describe(request.Node, image, topic, partition, replicas))],
             });
             if (end < topic.Partitions.Length)
@@ -59,7 +59,7 @@ internal sealed class DescribeTopicPartitionsHandler() : RequestHandler<Describe
         request.Reply(response);
     }
 
-    private static Answer.DescribeTopicPartitionsResponsePartition Describe(
+    private static Described.DescribeTopicPartitionsResponsePartition Describe(
         NodeServices node, ClusterImage image, TopicImage topic, PartitionImage partition, ReplicaLists replicas)
     {
         var (leader, epoch) = CurrentLeaders.Of(node, image, topic, partition);

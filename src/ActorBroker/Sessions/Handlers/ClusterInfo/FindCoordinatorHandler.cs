@@ -2,7 +2,7 @@ using ActorBroker.Coordination;
 using ActorBroker.Kafka;
 using ActorBroker.Kafka.Messages;
 using ActorBroker.Messages;
-using CoordinatorAnswer = ActorBroker.Kafka.Messages.FindCoordinatorResponse.Coordinator;
+using CoordinatorResult = ActorBroker.Kafka.Messages.FindCoordinatorResponse.Coordinator;
 
 namespace ActorBroker.Sessions.Handlers.ClusterInfo;
 
@@ -23,7 +23,7 @@ internal sealed class FindCoordinatorHandler() : RequestHandler<FindCoordinatorR
         private readonly FindCoordinatorResponse _response = new();
 
         /// <summary>One for each key.</summary>
-        private readonly List<CoordinatorAnswer> _answers = [];
+        private readonly List<CoordinatorResult> _responses = [];
 
         protected override IResponse Response => _response;
 
@@ -33,11 +33,11 @@ internal sealed class FindCoordinatorHandler() : RequestHandler<FindCoordinatorR
         {
             foreach (var key in HasManyKeys ? body.CoordinatorKeys : [body.Key])
             {
-                var part = _answers.Count;
-                _answers.Add(new CoordinatorAnswer { Key = key, Host = "" });
+                var part = _responses.Count;
+                _responses.Add(new CoordinatorResult { Key = key, Host = "" });
                 if (body.KeyType is not (Group or Transaction))
                 {
-                    Request.TellRefusal($"{key}: there are no coordinators of kind {body.KeyType}");
+                    Request.LogRejection($"{key}: there are no coordinators of kind {body.KeyType}");
                     Refuse(part, ErrorCode.InvalidRequest, "this broker coordinates groups and transactions");
                 }
                 else if (key.Length == 0 && body.KeyType == Transaction)
@@ -50,14 +50,14 @@ internal sealed class FindCoordinatorHandler() : RequestHandler<FindCoordinatorR
                 }
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
         {
             if (reply is CoordinatorReady ready && Request.Node.Metadata.Current.Nodes.GetValueOrDefault(ready.Coordinator) is { IsOnline: true } node)
             {
-                (_answers[part].NodeId, _answers[part].Host, _answers[part].Port) = (node.Id.Value, node.Host, node.Port);
+                (_responses[part].NodeId, _responses[part].Host, _responses[part].Port) = (node.Id.Value, node.Host, node.Port);
             }
             else
             {
@@ -71,11 +71,11 @@ internal sealed class FindCoordinatorHandler() : RequestHandler<FindCoordinatorR
         {
             if (HasManyKeys)
             {
-                _response.Coordinators = _answers;
+                _response.Coordinators = _responses;
             }
             else
             {
-                var only = _answers[0];
+                var only = _responses[0];
                 (_response.ErrorCode, _response.ErrorMessage) = (only.ErrorCode, only.ErrorCode == 0 ? NoError : only.ErrorMessage);
                 (_response.NodeId, _response.Host, _response.Port) = (only.NodeId, only.Host, only.Port);
             }
@@ -85,9 +85,9 @@ internal sealed class FindCoordinatorHandler() : RequestHandler<FindCoordinatorR
 
         private void Refuse(int part, ErrorCode error, string message)
         {
-            var answer = _answers[part];
-            (answer.ErrorCode, answer.ErrorMessage) = ((short)error, message);
-            (answer.NodeId, answer.Host, answer.Port) = (NodeId.None.Value, "", -1);
+            var response = _responses[part];
+            (response.ErrorCode, response.ErrorMessage) = ((short)error, message);
+            (response.NodeId, response.Host, response.Port) = (NodeId.None.Value, "", -1);
         }
     }
 }

@@ -34,7 +34,7 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
     private sealed class Call(PendingRequest request) : GatherCall(request)
     {
         private readonly MetadataResponse _response = new();
-        private bool _tellsOperations;
+        private bool _includesOperations;
         private bool _mayCreate;
 
         protected override IResponse Response => _response;
@@ -43,10 +43,10 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
         {
             var image = Request.Node.Metadata.Current;
             DescribeCluster(_response, Request.Node, image);
-            _tellsOperations = body.IncludeTopicAuthorizedOperations;
+            _includesOperations = body.IncludeTopicAuthorizedOperations;
             if (body.IncludeClusterAuthorizedOperations)
             {
-                _response.ClusterAuthorizedOperations = Request.Login.Rights.OperationsOn(ResourceKind.Cluster, AccessRule.ClusterName);
+                _response.ClusterAuthorizedOperations = Request.Authentication.Permissions.OperationsOn(ResourceKind.Cluster, AccessRule.ClusterName);
             }
 
             var replicas = new ReplicaLists(image);
@@ -70,7 +70,7 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
                 AddTopic(image, topic, replicas);
             }
 
-            AnswerWhenAllReplied(CreateTimeout);
+            RespondWhenAllReplied(CreateTimeout);
         }
 
         /// <summary>As in Kafka, a topic that did not exist at the time of the request is unknown even if it has now been created: frameworks test for existence this way. An existing topic that this node has not seen yet gets LEADER_NOT_AVAILABLE, because librdkafka would fail its queued records.</summary>
@@ -104,11 +104,11 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
                 return;
             }
 
-            var answer = new MetadataResponse.MetadataResponseTopic { Name = wanted.Name, ErrorCode = (short)ErrorCode.UnknownTopicOrPartition };
-            _response.Topics.Add(answer);
+            var response = new MetadataResponse.MetadataResponseTopic { Name = wanted.Name, ErrorCode = (short)ErrorCode.UnknownTopicOrPartition };
+            _response.Topics.Add(response);
             if (TopicNames.Validate(wanted.Name) is not null)
             {
-                answer.ErrorCode = (short)ErrorCode.InvalidTopicException;
+                response.ErrorCode = (short)ErrorCode.InvalidTopicException;
             }
             else if (!TopicNames.IsInternal(wanted.Name))
             {
@@ -120,18 +120,18 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
 
         private MetadataResponse.MetadataResponseTopic Describe(ClusterImage image, TopicImage topic, ReplicaLists replicas)
         {
-            var answer = new MetadataResponse.MetadataResponseTopic { Name = topic.Name, TopicId = topic.Id, IsInternal = topic.IsInternal };
-            if (_tellsOperations)
+            var response = new MetadataResponse.MetadataResponseTopic { Name = topic.Name, TopicId = topic.Id, IsInternal = topic.IsInternal };
+            if (_includesOperations)
             {
-                answer.TopicAuthorizedOperations = Request.Login.Rights.OperationsOn(ResourceKind.Topic, topic.Name);
+                response.TopicAuthorizedOperations = Request.Authentication.Permissions.OperationsOn(ResourceKind.Topic, topic.Name);
             }
 
-            answer.Partitions.Capacity = topic.Partitions.Length;
+            response.Partitions.Capacity = topic.Partitions.Length;
             foreach (var partition in topic.Partitions)
             {
                 var (leader, epoch) = CurrentLeaders.Of(Request.Node, image, topic, partition);
                 var lists = replicas.Of(partition);
-                answer.Partitions.Add(new MetadataResponse.MetadataResponsePartition
+                response.Partitions.Add(new MetadataResponse.MetadataResponsePartition
                 {
                     ErrorCode = (short)(leader != NodeId.None ? ErrorCode.None : ErrorCode.LeaderNotAvailable),
                     PartitionIndex = partition.Number,
@@ -143,7 +143,7 @@ internal sealed class MetadataHandler() : RequestHandler<MetadataRequest>(ApiKey
                 });
             }
 
-            return answer;
+            return response;
         }
     }
 }

@@ -25,17 +25,17 @@ internal sealed class AlterConfigsCall(PendingRequest request, IResponse respons
         var repeated = ConfigRequests.Repeated(resources.Select(resource => (resource.Type, resource.Name)));
         foreach (var resource in resources)
         {
-            var wrong = ConfigRequests.Wrong(
+            var wrong = ConfigRequests.FindError(
                 repeated.Contains((resource.Type, resource.Name)),
                 [.. resource.Changes.Select(change => (change.Name, change is { Value: null, Operation: not SettingOperation.Delete }))]);
             if ((wrong ?? Change(resource)) is var (error, message))
             {
-                Request.TellRefusal($"{resource.Name}: {message}");
+                Request.LogRejection($"{resource.Name}: {message}");
                 resource.Fail(error, message);
             }
         }
 
-        AnswerWhenAllReplied();
+        RespondWhenAllReplied();
     }
 
     protected override void Refuse(int part, ErrorCode error, string message) => _parts[part].Fail(error, message);

@@ -20,7 +20,7 @@ internal static class ConfigRequests
 
     /// <summary>Returns the error of a malformed resource, or null.</summary>
     /// <param name="configs">Each with whether its value is missing.</param>
-    public static (ErrorCode Error, string Message)? Wrong(bool isRepeated, IReadOnlyCollection<(string Name, bool LacksValue)> configs)
+    public static (ErrorCode Error, string Message)? FindError(bool isRepeated, IReadOnlyCollection<(string Name, bool LacksValue)> configs)
     {
         if (isRepeated)
         {

@@ -24,7 +24,7 @@ internal sealed class DescribeConfigsHandler() : RequestHandler<DescribeConfigsR
             response.Results.Add(result);
             if (result.ErrorCode == (short)ErrorCode.InvalidRequest)
             {
-                request.TellRefusal(result.ErrorMessage!);
+                request.LogRejection(result.ErrorMessage!);
             }
         }
 
@@ -41,7 +41,7 @@ internal sealed class DescribeConfigsHandler() : RequestHandler<DescribeConfigsR
                 : Refusal(resource, ErrorCode.UnknownTopicOrPartition, "the topic does not exist");
         }
 
-        var result = Answer(resource);
+        var result = Respond(resource);
         var sources = SettingSources.Of(node, topic);
         foreach (var setting in TopicSetting.All.Values.Where(setting => IsChosen(resource, setting.Name)).OrderBy(setting => setting.Name, StringComparer.Ordinal))
         {
@@ -76,7 +76,7 @@ internal sealed class DescribeConfigsHandler() : RequestHandler<DescribeConfigsR
     private static DescribeConfigsResponse.DescribeConfigsResult Describe(
         IEnumerable<NodeSetting> configs, DescribeConfigsRequest.DescribeConfigsResource resource, DescribeConfigsRequest body)
     {
-        var result = Answer(resource);
+        var result = Respond(resource);
         foreach (var config in configs.OrderBy(config => config.Name, StringComparer.Ordinal))
         {
             if (IsChosen(resource, config.Name))
@@ -109,13 +109,13 @@ internal sealed class DescribeConfigsHandler() : RequestHandler<DescribeConfigsR
                 : [],
         };
 
-    private static DescribeConfigsResponse.DescribeConfigsResult Answer(DescribeConfigsRequest.DescribeConfigsResource resource) =>
+    private static DescribeConfigsResponse.DescribeConfigsResult Respond(DescribeConfigsRequest.DescribeConfigsResource resource) =>
         new() { ResourceType = resource.ResourceType, ResourceName = resource.ResourceName };
 
     private static DescribeConfigsResponse.DescribeConfigsResult Refusal(
         DescribeConfigsRequest.DescribeConfigsResource resource, ErrorCode error, string message)
     {
-        var result = Answer(resource);
+        var result = Respond(resource);
         result.ErrorCode = (short)error;
         result.ErrorMessage = message;
         return result;

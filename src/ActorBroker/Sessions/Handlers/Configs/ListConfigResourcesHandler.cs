@@ -19,7 +19,7 @@ internal sealed class ListConfigResourcesHandler() : RequestHandler<ListClientMe
         var (response, image) = (new ListClientMetricsResourcesResponse(), request.Node.Metadata.Current);
         if (body.ResourceTypes.FindAll(type => !Types.Contains(type)) is [var unknown, ..])
         {
-            request.TellRefusal(ConfigRequests.Unknown(unknown));
+            request.LogRejection(ConfigRequests.Unknown(unknown));
             response.ErrorCode = (short)ErrorCode.UnsupportedVersion;
         }
         else if (request.Header.Version > 0)

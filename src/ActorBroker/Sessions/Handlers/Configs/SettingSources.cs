@@ -14,7 +14,7 @@ internal readonly record struct SettingSynonym(ConfigSource Source, string Name,
 internal sealed class SettingSources(NodeServices node, ImmutableDictionary<string, string> given, ImmutableDictionary<string, string> shared)
 {
     private readonly ImmutableDictionary<string, string> _all = shared.SetItems(given);
-    private readonly TopicSettings _inForce = node.TopicDefaults.With(shared.SetItems(given));
+    private readonly TopicSettings _effective = node.TopicDefaults.With(shared.SetItems(given));
 
     public static SettingSources Of(NodeServices node, TopicImage topic) => topic.IsInternal
         ? new SettingSources(node, topic.Configs.SetItem("cleanup.policy", TopicNames.CleanupPolicyOf(topic.Name)), ImmutableDictionary<string, string>.Empty)    // an internal topic's policy cannot be overridden
@@ -26,12 +26,12 @@ internal sealed class SettingSources(NodeServices node, ImmutableDictionary<stri
     /// <summary>A setting's values from all sources, effective value first.</summary>
     public IReadOnlyList<SettingSynonym> Of(TopicSetting setting)
     {
-        var synonyms = Said(setting).ToArray();
-        synonyms[0] = synonyms[0] with { Value = setting.ValueOf(_all, _inForce) };
+        var synonyms = SynonymsOf(setting).ToArray();
+        synonyms[0] = synonyms[0] with { Value = setting.ValueOf(_all, _effective) };
         return synonyms;
     }
 
-    private IEnumerable<SettingSynonym> Said(TopicSetting setting)
+    private IEnumerable<SettingSynonym> SynonymsOf(TopicSetting setting)
     {
         if (given.TryGetValue(setting.Name, out var own))
         {

@@ -20,11 +20,11 @@ internal sealed class ConsumerGroupDescribeHandler() : RequestHandler<ConsumerGr
 
         protected override IResponse Response => _response;
 
-        private bool _tellsOperations;
+        private bool _includesOperations;
 
         public void Start(ConsumerGroupDescribeRequest body)
         {
-            _tellsOperations = body.IncludeAuthorizedOperations;
+            _includesOperations = body.IncludeAuthorizedOperations;
             foreach (var group in body.GroupIds)
             {
                 var part = _response.Groups.Count;
@@ -32,30 +32,30 @@ internal sealed class ConsumerGroupDescribeHandler() : RequestHandler<ConsumerGr
                 Ask(part, Request.Node.Groups, new DescribeConsumerGroup(Request.Part(part), group));
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
         {
-            var answer = _response.Groups[part];
+            var response = _response.Groups[part];
             if (reply is not ConsumerGroupDescribed { Error: GroupError.None } described)
             {
                 var error = (reply as ConsumerGroupDescribed)?.Error ?? (reply as GroupRefused)?.Error;
-                answer.ErrorCode = (short)(error ?? GroupError.CoordinatorNotAvailable).ToErrorCode();
-                answer.ErrorMessage = reply is ConsumerGroupDescribed ? $"there is no group {answer.GroupId} of the consumer protocol" : null;
+                response.ErrorCode = (short)(error ?? GroupError.CoordinatorNotAvailable).ToErrorCode();
+                response.ErrorMessage = reply is ConsumerGroupDescribed ? $"there is no group {response.GroupId} of the consumer protocol" : null;
                 return;
             }
 
-            if (_tellsOperations)
+            if (_includesOperations)
             {
-                answer.AuthorizedOperations = Request.Login.Rights.OperationsOn(ResourceKind.Group, answer.GroupId);
+                response.AuthorizedOperations = Request.Authentication.Permissions.OperationsOn(ResourceKind.Group, response.GroupId);
             }
 
-            answer.GroupState = described.State;
-            answer.GroupEpoch = described.Epoch;
-            answer.AssignmentEpoch = described.TargetEpoch;
-            answer.AssignorName = described.Assignor;
-            answer.Members.AddRange(described.Members.Select(member => new ConsumerGroupDescribeResponse.Member
+            response.GroupState = described.State;
+            response.GroupEpoch = described.Epoch;
+            response.AssignmentEpoch = described.TargetEpoch;
+            response.AssignorName = described.Assignor;
+            response.Members.AddRange(described.Members.Select(member => new ConsumerGroupDescribeResponse.Member
             {
                 MemberId = member.MemberId,
                 InstanceId = member.Profile.InstanceId,
@@ -66,15 +66,15 @@ internal sealed class ConsumerGroupDescribeHandler() : RequestHandler<ConsumerGr
                 MemberType = member.Profile.Classic is null ? ConsumerMemberType : ClassicMemberType,
                 SubscribedTopicNames = [.. member.Profile.Subscription.Names],
                 SubscribedTopicRegex = member.Profile.Subscription.Pattern,
-                Assignment = Told(member.Assigned),
-                TargetAssignment = Told(member.Target),
+                Assignment = ToAssignment(member.Assigned),
+                TargetAssignment = ToAssignment(member.Target),
             }));
         }
 
         protected override void TimedOut(int part) => _response.Groups[part].ErrorCode = (short)ErrorCode.CoordinatorNotAvailable;
 
         /// <summary>Deleted topics have an empty name.</summary>
-        private ConsumerGroupDescribeResponse.AssignmentData Told(PartitionSet partitions) => new()
+        private ConsumerGroupDescribeResponse.AssignmentData ToAssignment(PartitionSet partitions) => new()
         {
             TopicPartitions =
             [

@@ -17,7 +17,7 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
     protected override void Handle(PendingRequest request, ConsumerGroupHeartbeatRequest body)
     {
         var mayBeLibrdkafka = MayBeLibrdkafka(request.ClientSoftware);
-        if (Mistake(body, request.Header.Version) is { } mistake)
+        if (FindProblem(body, request.Header.Version) is { } mistake)
         {
             // INVALID_REQUEST is fatal for librdkafka, while an unknown member joins again with all fields.
             var hasLostState = mayBeLibrdkafka && body is { MemberEpoch: ConsumerHeartbeat.Join, RebalanceTimeoutMs: < 0 };
@@ -31,7 +31,7 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
             return;
         }
 
-        new GroupCall<ConsumerHeartbeatAnswered>(request, Answer, Refusal) { DelayOf = mayBeLibrdkafka ? DelayOf : null }
+        new GroupCall<ConsumerHeartbeatResponded>(request, Respond, Refusal) { DelayOf = mayBeLibrdkafka ? DelayOf : null }
             .Send(new ConsumerHeartbeat(
                 request.Part(0),
                 body.GroupId,
@@ -50,15 +50,15 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
                     : null)
             {
                 EndsWithConnection = body.EndsWithConnection,
-                Reader = request.Login.Rights.Bound,
+                Reader = request.Authentication.Permissions.Bound,
                 MayTimeOutAtInterval = mayBeLibrdkafka,
             });
     }
 
     /// <summary>Well below the interval, which is librdkafka's request timeout.</summary>
-    private static TimeSpan DelayOf(ConsumerHeartbeatAnswered answered) =>
-        !answered.RevokesForSubscription ? TimeSpan.Zero
-        : answered.Interval / 4 < RevocationDelay ? answered.Interval / 4 : RevocationDelay;
+    private static TimeSpan DelayOf(ConsumerHeartbeatResponded responded) =>
+        !responded.RevokesForSubscription ? TimeSpan.Zero
+        : responded.Interval / 4 < RevocationDelay ? responded.Interval / 4 : RevocationDelay;
 
     private static ConsumerGroupHeartbeatResponse Refusal(GroupError error) => new() { ErrorCode = (short)error.ToErrorCode() };
 
@@ -66,15 +66,15 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
     private static bool MayBeLibrdkafka(string software) => software is not ("" or "actorbroker" or "apache-kafka-java");
 
     /// <returns>Why the request is invalid, or null.</returns>
-    private static string? Mistake(ConsumerGroupHeartbeatRequest body, short version) =>
+    private static string? FindProblem(ConsumerGroupHeartbeatRequest body, short version) =>
         body.GroupId.Length == 0 ? "the group id is empty"
         : body.InstanceId?.Length == 0 ? "the instance id is empty"
         : body.RackId?.Length == 0 ? "the rack id is empty"
         : body.MemberId.Length == 0 && (version >= FirstVersionWithOwnMemberId || body.MemberEpoch != ConsumerHeartbeat.Join) ? "the member id is empty"
         : body.MemberEpoch switch
         {
-            < ConsumerHeartbeat.LeaveForAWhile => $"there is no member epoch {body.MemberEpoch}",
-            ConsumerHeartbeat.LeaveForAWhile when body.InstanceId is null => "only a member with an instance id can leave for a while (member epoch -2)",
+            < ConsumerHeartbeat.LeaveTemporarily => $"there is no member epoch {body.MemberEpoch}",
+            ConsumerHeartbeat.LeaveTemporarily when body.InstanceId is null => "only a member with an instance id can leave for a while (member epoch -2)",
             ConsumerHeartbeat.Join when body.RebalanceTimeoutMs < 0 => "a joining member must send its rebalance timeout",
             ConsumerHeartbeat.Join when body.TopicPartitions is not { Count: 0 } => "a joining member must send an empty partition list",
             ConsumerHeartbeat.Join when body is { SubscribedTopicNames: null, SubscribedTopicRegex: null } =>
@@ -84,18 +84,18 @@ internal sealed class ConsumerGroupHeartbeatHandler() : RequestHandler<ConsumerG
 
     private static void Refuse(PendingRequest request, ErrorCode code, string message)
     {
-        request.TellRefusal(message);
+        request.LogRejection(message);
         request.Reply(new ConsumerGroupHeartbeatResponse { ErrorCode = (short)code, ErrorMessage = message });
     }
 
-    private static ConsumerGroupHeartbeatResponse Answer(ConsumerHeartbeatAnswered answered) => new()
+    private static ConsumerGroupHeartbeatResponse Respond(ConsumerHeartbeatResponded responded) => new()
     {
-        ErrorCode = (short)answered.Error.ToErrorCode(),
-        ErrorMessage = answered.Message,
-        MemberId = answered.MemberId.Length > 0 ? answered.MemberId : null,
-        MemberEpoch = answered.Epoch,
-        HeartbeatIntervalMs = (int)answered.Interval.TotalMilliseconds,
-        Assignment = answered.Assigned is not { } assigned ? null : new()
+        ErrorCode = (short)responded.Error.ToErrorCode(),
+        ErrorMessage = responded.Message,
+        MemberId = responded.MemberId.Length > 0 ? responded.MemberId : null,
+        MemberEpoch = responded.Epoch,
+        HeartbeatIntervalMs = (int)responded.Interval.TotalMilliseconds,
+        Assignment = responded.Assigned is not { } assigned ? null : new()
         {
             TopicPartitions =
             [

@@ -24,12 +24,12 @@ internal sealed class DeleteGroupsHandler() : RequestHandler<DeleteGroupsRequest
                 Ask(part, Request.Node.Groups, new DeleteGroup(Request.Part(part), group));
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply) => _response.Results[part].ErrorCode = (short)(reply switch
         {
-            GroupAnswered answered => answered.Error,
+            GroupAnswered responded => responded.Error,
             GroupRefused refused => refused.Error,
             _ => GroupError.CoordinatorNotAvailable,
         }).ToErrorCode();

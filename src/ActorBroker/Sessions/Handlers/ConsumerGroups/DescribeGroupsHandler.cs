@@ -12,7 +12,7 @@ internal sealed class DescribeGroupsHandler() : RequestHandler<DescribeGroupsReq
     private const short FirstVersionWithNotFound = 6;
 
     /// <summary>A member's host in Kafka's form, which tools parse: <c>/10.0.0.7</c>.</summary>
-    public static string HostOf(string endPoint) => endPoint.StartsWith('/') ? endPoint : $"/{EventTrail.AddressOf(endPoint)}";
+    public static string HostOf(string endPoint) => endPoint.StartsWith('/') ? endPoint : $"/{EventRecorder.AddressOf(endPoint)}";
 
     protected override void Handle(PendingRequest request, DescribeGroupsRequest body) => new Call(request).Start(body);
 
@@ -22,11 +22,11 @@ internal sealed class DescribeGroupsHandler() : RequestHandler<DescribeGroupsReq
 
         protected override IResponse Response => _response;
 
-        private bool _tellsOperations;
+        private bool _includesOperations;
 
         public void Start(DescribeGroupsRequest body)
         {
-            _tellsOperations = body.IncludeAuthorizedOperations;
+            _includesOperations = body.IncludeAuthorizedOperations;
             foreach (var group in body.Groups)
             {
                 var part = _response.Groups.Count;
@@ -34,34 +34,34 @@ internal sealed class DescribeGroupsHandler() : RequestHandler<DescribeGroupsReq
                 Ask(part, Request.Node.Groups, new DescribeGroup(Request.Part(part), group));
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
         {
-            var answer = _response.Groups[part];
+            var response = _response.Groups[part];
             if (reply is not GroupDescribed described)
             {
-                answer.ErrorCode = (short)((reply as GroupRefused)?.Error ?? GroupError.CoordinatorNotAvailable).ToErrorCode();
+                response.ErrorCode = (short)((reply as GroupRefused)?.Error ?? GroupError.CoordinatorNotAvailable).ToErrorCode();
                 return;
             }
 
-            if (_tellsOperations)
+            if (_includesOperations)
             {
-                answer.AuthorizedOperations = Request.Login.Rights.OperationsOn(ResourceKind.Group, answer.GroupId);
+                response.AuthorizedOperations = Request.Authentication.Permissions.OperationsOn(ResourceKind.Group, response.GroupId);
             }
 
             if (described.State == nameof(GroupState.Dead) && Request.Header.Version >= FirstVersionWithNotFound)
             {
-                (answer.ErrorCode, answer.ErrorMessage) = ((short)ErrorCode.GroupIdNotFound, $"group {answer.GroupId} does not exist");
+                (response.ErrorCode, response.ErrorMessage) = ((short)ErrorCode.GroupIdNotFound, $"group {response.GroupId} does not exist");
             }
 
-            answer.GroupState = described.State;
-            answer.ProtocolType = described.ProtocolType;
-            answer.ProtocolData = described.ProtocolName;
+            response.GroupState = described.State;
+            response.ProtocolType = described.ProtocolType;
+            response.ProtocolData = described.ProtocolName;
             foreach (var member in described.Members)
             {
-                answer.Members.Add(new()
+                response.Members.Add(new()
                 {
                     MemberId = member.MemberId,
                     GroupInstanceId = member.InstanceId,

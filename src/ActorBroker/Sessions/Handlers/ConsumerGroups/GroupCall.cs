@@ -5,9 +5,9 @@ using ActorBroker.Kafka.Messages;
 namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
 
 /// <summary>A request that is one command to one group's coordinator.</summary>
-/// <param name="answer">Converts the coordinator's reply to the response.</param>
+/// <param name="response">Converts the coordinator's reply to the response.</param>
 /// <param name="refusal">Builds the response for a rejected or timed-out command.</param>
-internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IResponse> answer, Func<GroupError, IResponse> refusal) : IReplyTarget
+internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IResponse> response, Func<GroupError, IResponse> refusal) : IReplyTarget
     where TReply : class, IReply
 {
     private string _group = "";
@@ -23,7 +23,7 @@ internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IRe
         // Older clients without a group.id store their offsets under the empty id.
         if (command is { GroupId: "" } and not (CommitOffsets { Transaction: null } or FetchOffsets))
         {
-            Tell(GroupError.InvalidGroupId);
+            LogIfInvalid(GroupError.InvalidGroupId);
             request.Reply(refusal(GroupError.InvalidGroupId));
             return;
         }
@@ -35,26 +35,26 @@ internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IRe
 
     public void OnReply(IReply reply)
     {
-        Tell(reply switch
+        LogIfInvalid(reply switch
         {
             GroupRefused refused => refused.Error,
-            GroupAnswered answered => answered.Error,
+            GroupAnswered responded => responded.Error,
             JoinedGroup joined => joined.Error,
             SyncedGroup synced => synced.Error,
             OffsetsCommitted committed => committed.Outcomes.FirstOrDefault(GroupErrors.IsMistake),
-            ConsumerHeartbeatAnswered heartbeat => heartbeat.Error,
+            ConsumerHeartbeatResponded heartbeat => heartbeat.Error,
             _ => GroupError.None,
         });
         if (reply is TReply early && DelayOf?.Invoke(early) is { Ticks: > 0 } delay)
         {
-            _delayed = answer(early);
+            _delayed = response(early);
             request.Await(this, delay);
             return;
         }
 
         request.Reply(reply switch
         {
-            TReply expected => answer(expected),
+            TReply expected => response(expected),
             GroupRefused refused => refusal(refused.Error),
             _ => refusal(GroupError.CoordinatorNotAvailable),
         });
@@ -66,11 +66,11 @@ internal sealed class GroupCall<TReply>(PendingRequest request, Func<TReply, IRe
     {
     }
 
-    private void Tell(GroupError error)
+    private void LogIfInvalid(GroupError error)
     {
         if (error.IsMistake())
         {
-            request.TellRefusal(_group.Length > 0 ? $"group {_group}: {error}" : "it names no group");
+            request.LogRejection(_group.Length > 0 ? $"group {_group}: {error}" : "it names no group");
         }
     }
 }

@@ -8,8 +8,8 @@ namespace ActorBroker.Sessions.Handlers.ConsumerGroups;
 internal sealed class HeartbeatHandler() : RequestHandler<HeartbeatRequest>(ApiKey.Heartbeat)
 {
     protected override void Handle(PendingRequest request, HeartbeatRequest body) =>
-        new GroupCall<GroupAnswered>(request, answered => Answer(answered.Error), Answer)
+        new GroupCall<GroupAnswered>(request, responded => Respond(responded.Error), Respond)
             .Send(new GroupHeartbeat(request.Part(0), body.GroupId, body.GenerationId, body.MemberId, body.GroupInstanceId) { ClientHost = request.Client });
 
-    private static HeartbeatResponse Answer(GroupError error) => new() { ErrorCode = (short)error.ToErrorCode() };
+    private static HeartbeatResponse Respond(GroupError error) => new() { ErrorCode = (short)error.ToErrorCode() };
 }

@@ -18,8 +18,8 @@ internal sealed class JoinGroupHandler() : RequestHandler<JoinGroupRequest>(ApiK
         var rebalance = body.RebalanceTimeoutMs > 0 ? TimeSpan.FromMilliseconds(body.RebalanceTimeoutMs) : session;
         var call = new GroupCall<JoinedGroup>(
             request,
-            joined => Answer(joined, version),
-            error => Answer(JoinedGroup.Refused(default, error, body.MemberId), version));
+            joined => Respond(joined, version),
+            error => Respond(JoinedGroup.Refused(default, error, body.MemberId), version));
         call.Send(
             new JoinGroup(
                 request.Part(0),
@@ -40,7 +40,7 @@ internal sealed class JoinGroupHandler() : RequestHandler<JoinGroupRequest>(ApiK
             rebalance);
     }
 
-    private static JoinGroupResponse Answer(JoinedGroup joined, short version)
+    private static JoinGroupResponse Respond(JoinedGroup joined, short version)
     {
         var response = new JoinGroupResponse
         {

@@ -26,7 +26,7 @@ internal sealed class ListGroupsHandler() : RequestHandler<ListGroupsRequest>(Ap
         public void Start()
         {
             Ask(0, Request.Node.Groups, new ListGroups(Request.Part(0)));
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)

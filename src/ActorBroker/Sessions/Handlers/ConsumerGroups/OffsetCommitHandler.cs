@@ -34,8 +34,8 @@ internal sealed class OffsetCommitHandler() : RequestHandler<OffsetCommitRequest
         }).ToImmutableArray();
         new GroupCall<OffsetsCommitted>(
             request,
-            committed => Answer(body, committed.Outcomes),
-            error => Answer(body, [.. offsets.Select(_ => error)]))
+            committed => Respond(body, committed.Outcomes),
+            error => Respond(body, [.. offsets.Select(_ => error)]))
             .Send(new CommitOffsets(request.Part(0), body.GroupId, body.GenerationIdOrMemberEpoch, body.MemberId, body.GroupInstanceId, offsets));
     }
 
@@ -44,7 +44,7 @@ internal sealed class OffsetCommitHandler() : RequestHandler<OffsetCommitRequest
     private static bool IsCurrentEpoch(NodeServices node, TopicPartition partition, LeaderEpoch epoch) =>
         epoch == (node.Partitions.Find(partition)?.Epoch ?? node.Metadata.Current.Partition(partition)?.Epoch);
 
-    private static OffsetCommitResponse Answer(OffsetCommitRequest body, ImmutableArray<GroupError> outcomes)
+    private static OffsetCommitResponse Respond(OffsetCommitRequest body, ImmutableArray<GroupError> outcomes)
     {
         var response = new OffsetCommitResponse();
         var next = 0;

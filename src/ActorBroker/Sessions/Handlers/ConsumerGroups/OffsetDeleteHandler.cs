@@ -15,12 +15,12 @@ internal sealed class OffsetDeleteHandler() : RequestHandler<OffsetDeleteRequest
             [.. body.Topics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition.PartitionIndex)))];
         new GroupCall<OffsetsCommitted>(
             request,
-            deleted => Answer(partitions, deleted.Outcomes),
+            deleted => Respond(partitions, deleted.Outcomes),
             error => new OffsetDeleteResponse { ErrorCode = (short)error.ToErrorCode() })
             .Send(new DeleteOffsets(request.Part(0), body.GroupId, partitions));
     }
 
-    private static OffsetDeleteResponse Answer(ImmutableArray<TopicPartition> partitions, ImmutableArray<GroupError> outcomes)
+    private static OffsetDeleteResponse Respond(ImmutableArray<TopicPartition> partitions, ImmutableArray<GroupError> outcomes)
     {
         var response = new OffsetDeleteResponse();
         foreach (var topic in partitions.Zip(outcomes).GroupBy(pair => pair.First.Topic, StringComparer.Ordinal))

@@ -24,11 +24,11 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
         ImmutableArray<TopicPartition>? wanted = body.Topics is { } topics
             ? [.. topics.SelectMany(topic => topic.PartitionIndexes.Select(partition => new TopicPartition(topic.Name, partition)))]
             : null;
-        new GroupCall<OffsetsFetched>(request, fetched => AnswerOne(fetched), error => RefuseOne(request, wanted ?? [], error))
+        new GroupCall<OffsetsFetched>(request, fetched => RespondOne(fetched), error => RefuseOne(request, wanted ?? [], error))
             .Send(new FetchOffsets(request.Part(0), body.GroupId, wanted) { IsStable = body.RequireStable });
     }
 
-    private static OffsetFetchResponse AnswerOne(OffsetsFetched fetched)
+    private static OffsetFetchResponse RespondOne(OffsetsFetched fetched)
     {
         var response = new OffsetFetchResponse { ErrorCode = (short)fetched.Error.ToErrorCode() };
         foreach (var topic in fetched.Offsets.GroupBy(offset => offset.Partition.Topic, StringComparer.Ordinal))
@@ -62,7 +62,7 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
 
     private static OffsetFetchResponse RefuseOne(PendingRequest request, ImmutableArray<TopicPartition> wanted, GroupError error)
     {
-        var response = AnswerOne(new OffsetsFetched(default, error, [.. wanted.Select(partition => (partition, (CommittedOffset?)null))]));
+        var response = RespondOne(new OffsetsFetched(default, error, [.. wanted.Select(partition => (partition, (CommittedOffset?)null))]));
         foreach (var partition in response.Topics.SelectMany(topic => topic.Partitions))
         {
             partition.ErrorCode = (short)PartitionError(request, error);
@@ -82,11 +82,11 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
             foreach (var group in body.Groups)
             {
                 var part = _response.Groups.Count;
-                var answer = new OffsetFetchResponse.OffsetFetchResponseGroup { GroupId = group.GroupId };
-                _response.Groups.Add(answer);
+                var response = new OffsetFetchResponse.OffsetFetchResponseGroup { GroupId = group.GroupId };
+                _response.Groups.Add(response);
                 if (Request.Header.Version >= FirstVersionWithTopicIds)
                 {
-                    FindNames(group.Topics, answer);
+                    FindNames(group.Topics, response);
                 }
 
                 ImmutableArray<TopicPartition>? wanted = group.Topics is { } topics
@@ -96,11 +96,11 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
                     new FetchOffsets(Request.Part(part), group.GroupId, wanted, group.MemberId ?? "", group.MemberEpoch) { IsStable = body.RequireStable });
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         /// <summary>Resolves topic IDs to the names that the coordinator uses. Unknown IDs get their error here.</summary>
-        private void FindNames(List<OffsetFetchRequest.OffsetFetchRequestTopics>? topics, OffsetFetchResponse.OffsetFetchResponseGroup answer) => topics?.RemoveAll(topic =>
+        private void FindNames(List<OffsetFetchRequest.OffsetFetchRequestTopics>? topics, OffsetFetchResponse.OffsetFetchResponseGroup response) => topics?.RemoveAll(topic =>
         {
             if (Request.Node.Metadata.Current.Topic(topic.TopicId) is { } known)
             {
@@ -108,7 +108,7 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
                 return false;
             }
 
-            answer.Topics.Add(Refused(topic, ErrorCode.UnknownTopicId));
+            response.Topics.Add(Refused(topic, ErrorCode.UnknownTopicId));
             return true;
         });
 
@@ -127,24 +127,24 @@ internal sealed class OffsetFetchHandler() : RequestHandler<OffsetFetchRequest>(
 
         private void Refuse(int part, GroupError error)
         {
-            var answer = _response.Groups[part];
-            answer.ErrorCode = (short)error.ToErrorCode();
-            answer.Topics.AddRange((body.Groups[part].Topics ?? []).Select(topic => Refused(topic, PartitionError(Request, error))));
+            var response = _response.Groups[part];
+            response.ErrorCode = (short)error.ToErrorCode();
+            response.Topics.AddRange((body.Groups[part].Topics ?? []).Select(topic => Refused(topic, PartitionError(Request, error))));
         }
 
         protected override void Take(int part, IReply reply)
         {
-            var answer = _response.Groups[part];
+            var response = _response.Groups[part];
             if (reply is not OffsetsFetched fetched)
             {
                 Refuse(part, (reply as GroupRefused)?.Error ?? GroupError.CoordinatorNotAvailable);
                 return;
             }
 
-            answer.ErrorCode = (short)fetched.Error.ToErrorCode();
+            response.ErrorCode = (short)fetched.Error.ToErrorCode();
             foreach (var topic in fetched.Offsets.GroupBy(offset => offset.Partition.Topic, StringComparer.Ordinal))
             {
-                answer.Topics.Add(new()
+                response.Topics.Add(new()
                 {
                     Name = topic.Key,
                     TopicId = Request.Node.Metadata.Current.Topic(topic.Key)?.Id ?? Guid.Empty,

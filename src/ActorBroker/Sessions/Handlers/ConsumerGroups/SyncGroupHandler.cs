@@ -10,7 +10,7 @@ internal sealed class SyncGroupHandler() : RequestHandler<SyncGroupRequest>(ApiK
 {
     protected override void Handle(PendingRequest request, SyncGroupRequest body)
     {
-        var call = new GroupCall<SyncedGroup>(request, Answer, error => Answer(SyncedGroup.Refused(default, error)));
+        var call = new GroupCall<SyncedGroup>(request, Respond, error => Respond(SyncedGroup.Refused(default, error)));
         var assignments = ImmutableDictionary.CreateBuilder<string, byte[]>();
         foreach (var assignment in body.Assignments)
         {
@@ -21,7 +21,7 @@ internal sealed class SyncGroupHandler() : RequestHandler<SyncGroupRequest>(ApiK
             request.Part(0), body.GroupId, body.GenerationId, body.MemberId, body.GroupInstanceId, body.ProtocolType, body.ProtocolName, assignments.ToImmutable()));
     }
 
-    private static SyncGroupResponse Answer(SyncedGroup synced) => new()
+    private static SyncGroupResponse Respond(SyncedGroup synced) => new()
     {
         ErrorCode = (short)synced.Error.ToErrorCode(),
         ProtocolType = synced.ProtocolType,

@@ -15,10 +15,10 @@ internal sealed class PeerHelloHandler() : RequestHandler<PeerHelloRequest>(ApiK
             return;
         }
 
-        request.Gate ??= new PeerGate(peers.Identity.Node, peers.Identity.Key);
-        if (request.Gate.Hear(body, out var refusal) is { } answer)
+        request.Gate ??= new PeerAuthenticator(peers.Identity.Node, peers.Identity.Key);
+        if (request.Gate.OnHello(body, out var refusal) is { } response)
         {
-            request.Reply(answer);
+            request.Reply(response);
         }
         else
         {

@@ -10,7 +10,7 @@ namespace ActorBroker.Sessions.Handlers.Peers;
 internal sealed class PeerMessagesHandler() : RequestHandler<PeerMessagesRequest>(ApiKey.PeerMessages, 0, PeerHandshake.MessagesVersion)
 {
     /// <summary>Produce path 6/8 (a): the follower's <see cref="ClientSessionActor"/> has read the leader's request like a client's. This
-    /// decodes its Raft messages. Next: <see cref="Partitions.ReplicaDoor.Deliver(ReplicaMail)"/>.</summary>
+    /// decodes its Raft messages. Next: <see cref="Partitions.InboundReplicaRouter.Deliver(ReplicaEnvelope)"/>.</summary>
     protected override void Handle(PendingRequest request, PeerMessagesRequest body)
     {
         if (request.Gate?.Peer is not { } peer)
@@ -22,7 +22,7 @@ internal sealed class PeerMessagesHandler() : RequestHandler<PeerMessagesRequest
         var peers = request.Node.Peers!;
         if (body.Messages.Count > 0)
         {
-            var messages = body.Messages.Select(message => new PeerLetter(message.Kind, message.Body.ToArray()));
+            var messages = body.Messages.Select(message => new InboundPeerRpc(message.Kind, message.Body.ToArray()));
             peers.Transport.Tell(new PeerDelivery(peer, [.. messages]), ActorRefs.NoSender);
         }
 
@@ -34,23 +34,23 @@ internal sealed class PeerMessagesHandler() : RequestHandler<PeerMessagesRequest
         }
 
         var hasRoom = body.Mails.Count == 0 || request.HasRoomForRecords;
-        foreach (var mail in body.Mails)
+        foreach (var envelope in body.Mails)
         {
-            if (!ReplicaMailCoding.TryRead(mail, peer, peers.Identity.Node, out var topicId, out var message, out var refusal))
+            if (!ReplicaEnvelopeCodec.TryRead(envelope, peer, peers.Identity.Node, out var topicId, out var message, out var refusal))
             {
                 request.CloseConnection(refusal);
                 return;
             }
 
             // Raft resends dropped records. Pausing the connection instead would stall all other partitions.
-            if (mail.Records is null || hasRoom)
+            if (envelope.Records is null || hasRoom)
             {
-                peers.Replicas.Deliver(new ReplicaMail(topicId, mail.Partition, mail.LogStart, message, mail.Records is { } records ? request.Lease(records) : null)
+                peers.Replicas.Deliver(new ReplicaEnvelope(topicId, envelope.Partition, envelope.LogStart, message, envelope.Records is { } records ? request.Lease(records) : null)
                 {
-                    Session = new PeerSession(mail.ReceiverNumber, mail.SenderNumber),
-                    CleanedTo = mail.CleanedTo,
-                    RemoteRoot = mail.RemoteRoot.IsEmpty ? null : mail.RemoteRoot.ToArray(),
-                    Producers = mail.Producers.IsEmpty ? null : mail.Producers.ToArray(),
+                    Session = new PeerSession(envelope.ReceiverNumber, envelope.SenderNumber),
+                    CleanedTo = envelope.CleanedTo,
+                    RemoteRoot = envelope.RemoteRoot.IsEmpty ? null : envelope.RemoteRoot.ToArray(),
+                    Producers = envelope.Producers.IsEmpty ? null : envelope.Producers.ToArray(),
                 });
             }
         }

@@ -26,11 +26,11 @@ internal static class CurrentLeaders
 
         foreach (var topic in response.Responses)
         {
-            foreach (var answer in topic.PartitionResponses)
+            foreach (var reply in topic.PartitionResponses)
             {
-                if (IsElsewhere(answer.ErrorCode) && Find(node, new TopicPartition(topic.Name, answer.Index)) is { } leader)
+                if (IsElsewhere(reply.ErrorCode) && Find(node, new TopicPartition(topic.Name, reply.Index)) is { } leader)
                 {
-                    answer.CurrentLeader = new() { LeaderId = leader.Node.Id.Value, LeaderEpoch = leader.Epoch.Value };
+                    reply.CurrentLeader = new() { LeaderId = leader.Node.Id.Value, LeaderEpoch = leader.Epoch.Value };
                     AddEndpoint(response, leader.Node);
                 }
             }
@@ -46,11 +46,11 @@ internal static class CurrentLeaders
 
         foreach (var topic in response.Responses)
         {
-            foreach (var answer in topic.Partitions)
+            foreach (var reply in topic.Partitions)
             {
-                if (IsElsewhere(answer.ErrorCode) && Find(node, new TopicPartition(topic.Topic, answer.PartitionIndex)) is { } leader)
+                if (IsElsewhere(reply.ErrorCode) && Find(node, new TopicPartition(topic.Topic, reply.PartitionIndex)) is { } leader)
                 {
-                    answer.CurrentLeader = new() { LeaderId = leader.Node.Id.Value, LeaderEpoch = leader.Epoch.Value };
+                    reply.CurrentLeader = new() { LeaderId = leader.Node.Id.Value, LeaderEpoch = leader.Epoch.Value };
                     if (version >= FirstFetchVersionWithEndpoints)
                     {
                         AddEndpoint(response, leader.Node);

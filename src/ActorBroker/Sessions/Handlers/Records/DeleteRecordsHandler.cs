@@ -14,7 +14,7 @@ internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsReque
 
     private sealed class Call(PendingRequest request) : GatherCall(request)
     {
-        private readonly List<DeleteRecordsResponse.DeleteRecordsPartitionResult> _answers = [];
+        private readonly List<DeleteRecordsResponse.DeleteRecordsPartitionResult> _responses = [];
         private readonly DeleteRecordsResponse _response = new();
 
         protected override IResponse Response => _response;
@@ -23,61 +23,61 @@ internal sealed class DeleteRecordsHandler() : RequestHandler<DeleteRecordsReque
         {
             foreach (var topic in body.Topics)
             {
-                var topicAnswer = new DeleteRecordsResponse.DeleteRecordsTopicResult { Name = topic.Name };
-                _response.Topics.Add(topicAnswer);
+                var topicResponse = new DeleteRecordsResponse.DeleteRecordsTopicResult { Name = topic.Name };
+                _response.Topics.Add(topicResponse);
                 foreach (var partition in topic.Partitions)
                 {
-                    var answer = new DeleteRecordsResponse.DeleteRecordsPartitionResult { PartitionIndex = partition.PartitionIndex, LowWatermark = -1 };
-                    topicAnswer.Partitions.Add(answer);
-                    _answers.Add(answer);
+                    var response = new DeleteRecordsResponse.DeleteRecordsPartitionResult { PartitionIndex = partition.PartitionIndex, LowWatermark = -1 };
+                    topicResponse.Partitions.Add(response);
+                    _responses.Add(response);
                     var name = new TopicPartition(topic.Name, partition.PartitionIndex);
                     if (TopicNames.IsInternal(topic.Name))
                     {
-                        answer.ErrorCode = (short)ErrorCode.InvalidTopicException;
-                        Request.TellRefusal($"{topic.Name} is an internal topic");
+                        response.ErrorCode = (short)ErrorCode.InvalidTopicException;
+                        Request.LogRejection($"{topic.Name} is an internal topic");
                     }
                     else if (Request.Node.Partitions.FindLeader(name) is { Fenced: null } route)
                     {
                         if (route.Settings.Link.WhyReadOnly(topic.Name) is { } readOnly)
                         {
-                            answer.ErrorCode = (short)route.Settings.Link.WriteError;
-                            Request.TellRefusal(readOnly);
+                            response.ErrorCode = (short)route.Settings.Link.WriteError;
+                            Request.LogRejection(readOnly);
                             continue;
                         }
 
                         if (route.Settings.CleanupPolicy == CleanupPolicy.Compact)
                         {
-                            answer.ErrorCode = (short)ErrorCode.PolicyViolation;
-                            Request.TellRefusal($"{topic.Name} keeps the last record of each key: its cleanup.policy has no delete");
+                            response.ErrorCode = (short)ErrorCode.PolicyViolation;
+                            Request.LogRejection($"{topic.Name} keeps the last record of each key: its cleanup.policy has no delete");
                             continue;
                         }
 
-                        var part = _answers.Count - 1;
+                        var part = _responses.Count - 1;
                         Ask(part, route.Actor, new DeleteRecords(Request.Part(part), new Offset(partition.Offset)));
                     }
                     else
                     {
-                        answer.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
+                        response.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
                     }
                 }
             }
 
             var limitMs = Request.Node.Settings.RequestTimeout.TotalMilliseconds;
-            AnswerWhenAllReplied(TimeSpan.FromMilliseconds(body.TimeoutMs > 0 ? Math.Min(body.TimeoutMs, limitMs) : limitMs));
+            RespondWhenAllReplied(TimeSpan.FromMilliseconds(body.TimeoutMs > 0 ? Math.Min(body.TimeoutMs, limitMs) : limitMs));
         }
 
         protected override void Take(int part, IReply reply)
         {
             if (reply is RecordsDeleted deleted)
             {
-                _answers[part].LowWatermark = deleted.LogStart.Value;
+                _responses[part].LowWatermark = deleted.LogStart.Value;
             }
             else if (reply is FetchRefused refused)
             {
-                _answers[part].ErrorCode = (short)refused.Error.ToErrorCode();
+                _responses[part].ErrorCode = (short)refused.Error.ToErrorCode();
             }
         }
 
-        protected override void TimedOut(int part) => _answers[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
+        protected override void TimedOut(int part) => _responses[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
     }
 }

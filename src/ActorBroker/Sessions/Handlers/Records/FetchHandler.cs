@@ -23,21 +23,21 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
     protected override void Handle(PendingRequest request, FetchRequest body)
     {
         // A throttled client gets an empty response. The Java client ignores a new session in such a response, so none is created.
-        var mustWait = request.Quotas.DebtOf(QuotaKey.ConsumerByteRate) > TimeSpan.Zero;
-        if (mustWait && body.SessionEpoch == FetchSessions.InitialEpoch)
+        var isThrottled = request.Quotas.DebtOf(QuotaKey.ConsumerByteRate) > TimeSpan.Zero;
+        if (isThrottled && body.SessionEpoch == FetchSessions.InitialEpoch)
         {
             request.Reply(new FetchResponse());
             return;
         }
 
-        var error = request.Node.FetchSessions.Open(body, request.Header.Version >= FirstVersionWithTopicIds, request.Node.Now(), request.Login.Rights.User, out var session);
+        var error = request.Node.FetchSessions.Open(body, request.Header.Version >= FirstVersionWithTopicIds, request.Node.Now(), request.Authentication.Permissions.User, out var session);
         if (error != ErrorCode.None)
         {
             request.Reply(new FetchResponse { ErrorCode = (short)error });
             return;
         }
 
-        if (mustWait)
+        if (isThrottled)
         {
             request.Reply(new FetchResponse { SessionId = session is null ? 0 : request.Node.FetchSessions.IdOf(session) });
             session?.Leave(request.Node.Now());
@@ -63,11 +63,11 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         private long _bytesLeft;
         private long _bytesFound;
         private int _open;
-        private int _asked;
+        private int _awaitedReplies;
         private bool _fits;
-        private bool _mustAnswer;
+        private bool _mustResponse;
         private bool _isOverdue;
-        private bool _hasToldOfRefusal;
+        private bool _hasLoggedDenial;
 
         public void Start()
         {
@@ -86,7 +86,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
             var wait = TimeSpan.FromMilliseconds(Math.Clamp(body.MaxWaitMs, 0, request.Node.Settings.FetchWaitMax.TotalMilliseconds));
             _isOverdue = wait == TimeSpan.Zero;
-            _mustAnswer |= body.MinBytes <= 0 || _isOverdue || _parts.Exists(static part => part.IsDone);
+            _mustResponse |= body.MinBytes <= 0 || _isOverdue || _parts.Exists(static part => part.IsDone);
             if (_open == 0)
             {
                 Reply();
@@ -101,18 +101,18 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         {
             if (FindPart(reply.Id) is not { Sent: { } sent } part)
             {
-                ReplyReturns.GiveBack(reply, request.Replies);
+                ReplyReturns.Release(reply, request.Replies);
                 return;
             }
 
             if (part.IsDone)
             {
                 request.Standing.OnReply(reply);    // keep the update for the next request
-                ReplyReturns.GiveBack(reply, request.Replies);
+                ReplyReturns.Release(reply, request.Replies);
                 return;
             }
 
-            _asked -= sent.State == FetchState.Asked ? 1 : 0;
+            _awaitedReplies -= sent.State == FetchState.Asked ? 1 : 0;
             switch (reply)
             {
                 case FetchParked parked:
@@ -125,7 +125,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                 case FetchRefused refused:
                     Forget(sent);
                     Finish(part, refused.Error.ToErrorCode().OrElsewhere(request.Node, part.Name), refused.HighWatermark, refused.HighWatermark, refused.LogStart);
-                    _mustAnswer = true;
+                    _mustResponse = true;
                     break;
                 default:
                     return;
@@ -139,12 +139,12 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             if (_isOverdue)
             {
                 // Some partitions did not reply in time. The client fetches them again.
-                GiveUp();
+                TimeOutRemaining();
                 return;
             }
 
             _isOverdue = true;
-            _mustAnswer = true;
+            _mustResponse = true;
             request.Await(this, request.Node.Settings.RequestTimeout);
             Proceed();
         }
@@ -153,7 +153,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         {
             foreach (var part in _parts)
             {
-                if (part is { IsDone: false, Sent: { } sent } && !StandingFetches.IsOne(sent.Id))
+                if (part is { IsDone: false, Sent: { } sent } && !StandingFetches.IsStanding(sent.Id))
                 {
                     sent.Abandon(request.Session);
                 }
@@ -180,7 +180,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             }
 
             // Records must not be null, which some clients treat as a corrupt response.
-            var answer = new FetchResponse.PartitionData
+            var response = new FetchResponse.PartitionData
             {
                 PartitionIndex = partition.Key.Partition,
                 HighWatermark = -1,
@@ -194,7 +194,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                 route = null;    // the route still belongs to a deleted topic
             }
 
-            var part = new Part(partition, name, answer, route);
+            var part = new Part(partition, name, response, route);
             _parts.Add(part);
             _open++;
             if (route is not { ServesReaders: true })
@@ -205,12 +205,12 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
         private bool MayRead(string topic)
         {
-            var need = new Need(AccessOperation.Read, ResourceKind.Topic, topic);
-            var isMet = need.IsMet(request.Login.Rights);
-            if (!isMet && !_hasToldOfRefusal)
+            var need = new RequiredPermission(AccessOperation.Read, ResourceKind.Topic, topic);
+            var isMet = need.IsMet(request.Authentication.Permissions);
+            if (!isMet && !_hasLoggedDenial)
             {
-                _hasToldOfRefusal = true;
-                RequestAccess.Tell(request, need);
+                _hasLoggedDenial = true;
+                RequestAccess.LogDenial(request, need);
             }
 
             return isMet;
@@ -220,7 +220,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         {
             // A fetch that does not wait needs the current state, so it cannot use standing fetches.
             _standing = !_fits && !_isOverdue && request.Standing.TryUse(request.Call) ? request.Standing : null;
-            var bytesMin = _standing is not null ? Math.Max(1, body.MinBytes) : _mustAnswer ? 0 : Math.Max(0, body.MinBytes);
+            var bytesMin = _standing is not null ? Math.Max(1, body.MinBytes) : _mustResponse ? 0 : Math.Max(0, body.MinBytes);
             for (var i = 0; i < _parts.Count; i++)
             {
                 var part = _parts[i];
@@ -247,7 +247,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                     part.Sent.Send(request.Session);
                 }
 
-                _asked += part.Sent.State == FetchState.Asked ? 1 : 0;
+                _awaitedReplies += part.Sent.State == FetchState.Asked ? 1 : 0;
             }
 
             _standing?.AbandonUnused();
@@ -256,17 +256,17 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
         private NodeId NearReplicaOf(Part part) =>
             part.Route!.Role == PartitionRole.Follower ? request.Node.Node
-            : body.RackId.Length > 0 && request.Standing.Referrals.MaySend(part.Name, request.Node.Now()) ? NearReplicas.Find(request.Node, part.Name, body.RackId)
+            : body.RackId.Length > 0 && request.Standing.Referrals.MayRedirect(part.Name, request.Node.Now()) ? NearReplicas.Find(request.Node, part.Name, body.RackId)
             : NodeId.None;
 
         private Part? FindPart(RequestId id) =>
-            !StandingFetches.IsOne(id) ? _parts[id.Part]
+            !StandingFetches.IsStanding(id) ? _parts[id.Part]
             : _standing?.Find(id) is { Part: not SentFetch.Unused } sent ? _parts[sent.Part]
             : null;
 
         private void Forget(SentFetch sent)
         {
-            if (StandingFetches.IsOne(sent.Id))
+            if (StandingFetches.IsStanding(sent.Id))
             {
                 _standing!.Remove(sent);
             }
@@ -281,9 +281,9 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             if (!MayRead(part.Name.Topic))
             {
                 // The ACL was revoked while the request waited.
-                ReplyReturns.GiveBack(fetched, request.Replies);
+                ReplyReturns.Release(fetched, request.Replies);
                 Finish(part, ErrorCode.TopicAuthorizationFailed, Offset.None, Offset.None, Offset.None);
-                _mustAnswer = true;
+                _mustResponse = true;
                 return;
             }
 
@@ -291,17 +291,17 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
             if (fetched.ReadAt != NodeId.None)
             {
                 request.Standing.Referrals.Sent(part.Name, request.Node.Now());
-                part.Answer.PreferredReadReplica = fetched.ReadAt.Value;
-                _mustAnswer = true;    // there may be records
+                part.Response.PreferredReadReplica = fetched.ReadAt.Value;
+                _mustResponse = true;    // there may be records
             }
 
             if (fetched.Batches is { } batches)
             {
                 request.Own(batches, fetched.BytesTaken);
-                part.Answer.Records = batches.Bytes;
+                part.Response.Records = batches.Bytes;
                 foreach (var aborted in fetched.Aborted)
                 {
-                    part.Answer.AbortedTransactions!.Add(new() { ProducerId = aborted.ProducerId, FirstOffset = aborted.First.Value });
+                    part.Response.AbortedTransactions!.Add(new() { ProducerId = aborted.ProducerId, FirstOffset = aborted.First.Value });
                 }
 
                 _bytesFound += batches.Length;
@@ -311,7 +311,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
         private void Proceed()
         {
-            if (_open > 0 && _asked == 0)
+            if (_open > 0 && _awaitedReplies == 0)
             {
                 long parkedBytes = 0;
                 foreach (var part in _parts)
@@ -319,9 +319,9 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                     parkedBytes += part.IsParked ? part.Sent!.Available : 0;
                 }
 
-                if (_mustAnswer || _bytesFound + parkedBytes >= body.MinBytes)
+                if (_mustResponse || _bytesFound + parkedBytes >= body.MinBytes)
                 {
-                    _mustAnswer = true;
+                    _mustResponse = true;
                     CompleteParked();
                 }
 
@@ -365,7 +365,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                     isRead |= part.Reserved > 0 || _standing is null;
                 }
 
-                if (StandingFetches.IsOne(sent.Id) && part.Reserved == 0)
+                if (StandingFetches.IsStanding(sent.Id) && part.Reserved == 0)
                 {
                     Finish(part, ErrorCode.None, sent.HighWatermark, sent.LastStable, sent.LogStart);    // the fetch stays parked
                 }
@@ -390,10 +390,10 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         private void Complete(Part part, int bytesMax)
         {
             part.Sent!.Complete(bytesMax, part.IsLimitHard, request.Session);
-            _asked++;
+            _awaitedReplies++;
         }
 
-        private void GiveUp()
+        private void TimeOutRemaining()
         {
             foreach (var part in _parts)
             {
@@ -411,7 +411,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
         private void Reply()
         {
             _standing?.Leave();
-            if (request.Login.WhyOver() is { } why)
+            if (request.Authentication.WhyExpired() is { } why)
             {
                 // Clients authenticate again after a disconnect, but hand an authorization error to the application.
                 session?.Leave(request.Node.Now());
@@ -424,7 +424,7 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                 LimitRecords(part);
 
                 // An incremental response contains only the partitions that changed.
-                if (part.Asked.Learn(part.Answer) || session is null)
+                if (part.Asked.Update(part.Response) || session is null)
                 {
                     AddTo(_response.Responses, part);
                 }
@@ -444,11 +444,11 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
 
         private void LimitRecords(Part part)
         {
-            var records = _budget.Take(part.Answer.Records ?? default, part.BytesMax);
-            part.Answer.Records = records;
+            var records = _budget.Take(part.Response.Records ?? default, part.BytesMax);
+            part.Response.Records = records;
             if (records.IsEmpty)
             {
-                part.Answer.AbortedTransactions?.Clear();
+                part.Response.AbortedTransactions?.Clear();
             }
             else if (RecordTraces.IsOn)
             {
@@ -465,28 +465,28 @@ internal sealed class FetchHandler() : RequestHandler<FetchRequest>(ApiKey.Fetch
                 topics.Add(new FetchResponse.FetchableTopicResponse { TopicId = key.TopicId, Topic = part.Name.Topic });
             }
 
-            topics[^1].Partitions.Add(part.Answer);
+            topics[^1].Partitions.Add(part.Response);
         }
 
         private void Finish(Part part, ErrorCode error, Offset highWatermark, Offset lastStable, Offset logStart)
         {
             part.IsDone = true;
             _open--;
-            part.Answer.ErrorCode = (short)error;
-            part.Answer.HighWatermark = highWatermark.Value;
-            part.Answer.LastStableOffset = lastStable.Value;
-            part.Answer.LogStartOffset = logStart.Value;
+            part.Response.ErrorCode = (short)error;
+            part.Response.HighWatermark = highWatermark.Value;
+            part.Response.LastStableOffset = lastStable.Value;
+            part.Response.LogStartOffset = logStart.Value;
         }
     }
 
     /// <summary>One partition of the request.</summary>
-    private sealed class Part(FetchedPartition asked, TopicPartition name, FetchResponse.PartitionData answer, PartitionRoute? route)
+    private sealed class Part(FetchedPartition asked, TopicPartition name, FetchResponse.PartitionData response, PartitionRoute? route)
     {
         public FetchedPartition Asked { get; } = asked;
 
         public TopicPartition Name { get; } = name;
 
-        public FetchResponse.PartitionData Answer { get; } = answer;
+        public FetchResponse.PartitionData Response { get; } = response;
 
         public PartitionRoute? Route { get; } = route;
 

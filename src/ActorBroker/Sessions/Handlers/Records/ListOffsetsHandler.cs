@@ -18,7 +18,7 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
 
     protected override void Handle(PendingRequest request, ListOffsetsRequest body) => new Call(request).Start(body);
 
-    private static OffsetQuestion? QuestionFor(long timestamp) => timestamp switch
+    private static OffsetQuestion? LookupFor(long timestamp) => timestamp switch
     {
         >= 0 => OffsetQuestion.AtTimestamp,
         Latest => OffsetQuestion.Latest,
@@ -32,7 +32,7 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
 
     private sealed class Call(PendingRequest request) : GatherCall(request)
     {
-        private readonly List<ListOffsetsResponse.ListOffsetsPartitionResponse> _answers = [];
+        private readonly List<ListOffsetsResponse.ListOffsetsPartitionResponse> _responses = [];
         private readonly ListOffsetsResponse _response = new();
 
         protected override IResponse Response => _response;
@@ -41,56 +41,56 @@ internal sealed class ListOffsetsHandler() : RequestHandler<ListOffsetsRequest>(
         {
             foreach (var topic in body.Topics)
             {
-                var topicAnswer = new ListOffsetsResponse.ListOffsetsTopicResponse { Name = topic.Name };
-                _response.Topics.Add(topicAnswer);
+                var topicResponse = new ListOffsetsResponse.ListOffsetsTopicResponse { Name = topic.Name };
+                _response.Topics.Add(topicResponse);
                 foreach (var partition in topic.Partitions)
                 {
-                    var answer = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = partition.PartitionIndex };
-                    topicAnswer.Partitions.Add(answer);
-                    _answers.Add(answer);
-                    AskFor(new TopicPartition(topic.Name, partition.PartitionIndex), partition, answer, body);
+                    var response = new ListOffsetsResponse.ListOffsetsPartitionResponse { PartitionIndex = partition.PartitionIndex };
+                    topicResponse.Partitions.Add(response);
+                    _responses.Add(response);
+                    AskFor(new TopicPartition(topic.Name, partition.PartitionIndex), partition, response, body);
                 }
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
         {
-            var answer = _answers[part];
+            var response = _responses[part];
             if (reply is OffsetFound found)
             {
-                answer.Offset = found.Offset.Value;
-                answer.Timestamp = found.Timestamp;
-                answer.LeaderEpoch = found.Epoch.Value;
+                response.Offset = found.Offset.Value;
+                response.Timestamp = found.Timestamp;
+                response.LeaderEpoch = found.Epoch.Value;
             }
             else if (reply is FetchRefused refused)
             {
-                answer.ErrorCode = (short)refused.Error.ToErrorCode();
+                response.ErrorCode = (short)refused.Error.ToErrorCode();
             }
         }
 
-        protected override void TimedOut(int part) => _answers[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
+        protected override void TimedOut(int part) => _responses[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
 
         private void AskFor(
-            TopicPartition name, ListOffsetsRequest.ListOffsetsPartition wanted, ListOffsetsResponse.ListOffsetsPartitionResponse answer,
+            TopicPartition name, ListOffsetsRequest.ListOffsetsPartition wanted, ListOffsetsResponse.ListOffsetsPartitionResponse response,
             ListOffsetsRequest body)
         {
             if (Request.Node.Partitions.FindLeader(name) is not { ServesReaders: true } route)
             {
-                answer.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
+                response.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
                 return;
             }
 
-            if (QuestionFor(wanted.Timestamp) is not { } question)
+            if (LookupFor(wanted.Timestamp) is not { } lookup)
             {
-                answer.ErrorCode = (short)ErrorCode.InvalidRequest;
-                Request.TellRefusal($"{name}: unsupported timestamp {wanted.Timestamp}");
+                response.ErrorCode = (short)ErrorCode.InvalidRequest;
+                Request.LogRejection($"{name}: unsupported timestamp {wanted.Timestamp}");
                 return;
             }
 
-            var part = _answers.Count - 1;
-            Ask(part, route.Actor, new FindOffset(Request.Part(part), question, wanted.Timestamp, new LeaderEpoch(wanted.CurrentLeaderEpoch))
+            var part = _responses.Count - 1;
+            Ask(part, route.Actor, new FindOffset(Request.Part(part), lookup, wanted.Timestamp, new LeaderEpoch(wanted.CurrentLeaderEpoch))
             {
                 IsCommittedOnly = body.IsolationLevel == 1,
                 ConfirmsLeader = body.ConfirmsLeader,

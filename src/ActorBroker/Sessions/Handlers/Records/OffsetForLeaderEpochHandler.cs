@@ -13,7 +13,7 @@ internal sealed class OffsetForLeaderEpochHandler() : RequestHandler<OffsetForLe
 
     private sealed class Call(PendingRequest request) : GatherCall(request)
     {
-        private readonly List<OffsetForLeaderEpochResponse.EpochEndOffset> _answers = [];
+        private readonly List<OffsetForLeaderEpochResponse.EpochEndOffset> _responses = [];
         private readonly OffsetForLeaderEpochResponse _response = new();
 
         protected override IResponse Response => _response;
@@ -22,42 +22,42 @@ internal sealed class OffsetForLeaderEpochHandler() : RequestHandler<OffsetForLe
         {
             foreach (var topic in body.Topics)
             {
-                var topicAnswer = new OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult { Topic = topic.Topic };
-                _response.Topics.Add(topicAnswer);
+                var topicResponse = new OffsetForLeaderEpochResponse.OffsetForLeaderTopicResult { Topic = topic.Topic };
+                _response.Topics.Add(topicResponse);
                 foreach (var partition in topic.Partitions)
                 {
-                    var answer = new OffsetForLeaderEpochResponse.EpochEndOffset { Partition = partition.Partition };
-                    topicAnswer.Partitions.Add(answer);
-                    _answers.Add(answer);
+                    var response = new OffsetForLeaderEpochResponse.EpochEndOffset { Partition = partition.Partition };
+                    topicResponse.Partitions.Add(response);
+                    _responses.Add(response);
                     var name = new TopicPartition(topic.Topic, partition.Partition);
                     if (Request.Node.Partitions.FindLeader(name) is not { ServesReaders: true } route)
                     {
-                        answer.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
+                        response.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
                         continue;
                     }
 
-                    var part = _answers.Count - 1;
+                    var part = _responses.Count - 1;
                     Ask(part, route.Actor, new FindEpochEnd(
                         Request.Part(part), new LeaderEpoch(partition.LeaderEpoch), new LeaderEpoch(partition.CurrentLeaderEpoch)));
                 }
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
         {
             if (reply is EpochEndFound found)
             {
-                _answers[part].LeaderEpoch = found.End.Epoch.Value;
-                _answers[part].EndOffset = found.End.EndOffset.Value;
+                _responses[part].LeaderEpoch = found.End.Epoch.Value;
+                _responses[part].EndOffset = found.End.EndOffset.Value;
             }
             else if (reply is FetchRefused refused)
             {
-                _answers[part].ErrorCode = (short)refused.Error.ToErrorCode();
+                _responses[part].ErrorCode = (short)refused.Error.ToErrorCode();
             }
         }
 
-        protected override void TimedOut(int part) => _answers[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
+        protected override void TimedOut(int part) => _responses[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
     }
 }

@@ -44,7 +44,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
     /// <summary>One produce request in progress.</summary>
     private sealed class Call(PendingRequest request, ProduceRequest body) : GatherCall(request)
     {
-        private readonly List<(SentBatch Sent, ProduceResponse.PartitionProduceResponse Answer)> _parts = new(1);
+        private readonly List<(SentBatch Sent, ProduceResponse.PartitionProduceResponse Response)> _parts = new(1);
         private readonly ProduceResponse _response = new();
         private HashSet<int>? _delayed;
         private string? _firstError;
@@ -57,37 +57,37 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
         {
             foreach (var topic in body.TopicData)
             {
-                var topicAnswer = new ProduceResponse.TopicProduceResponse { Name = topic.Name };
-                _response.Responses.Add(topicAnswer);
+                var topicResponse = new ProduceResponse.TopicProduceResponse { Name = topic.Name };
+                _response.Responses.Add(topicResponse);
                 foreach (var partition in topic.PartitionData)
                 {
-                    var answer = new ProduceResponse.PartitionProduceResponse { Index = partition.Index, BaseOffset = -1 };
-                    topicAnswer.PartitionResponses.Add(answer);
+                    var response = new ProduceResponse.PartitionProduceResponse { Index = partition.Index, BaseOffset = -1 };
+                    topicResponse.PartitionResponses.Add(response);
                     if (partition.Copy is null)
                     {
-                        Append(new TopicPartition(topic.Name, partition.Index), partition.Records, answer);
+                        Append(new TopicPartition(topic.Name, partition.Index), partition.Records, response);
                     }
                     else
                     {
-                        Copy(new TopicPartition(topic.Name, partition.Index), partition, answer);
+                        Copy(new TopicPartition(topic.Name, partition.Index), partition, response);
                     }
                 }
             }
 
-            AnswerWhenAllReplied(TimeSpan.FromMilliseconds(Math.Clamp(body.TimeoutMs, 1, Request.Node.Settings.RequestTimeout.TotalMilliseconds)));
+            RespondWhenAllReplied(TimeSpan.FromMilliseconds(Math.Clamp(body.TimeoutMs, 1, Request.Node.Settings.RequestTimeout.TotalMilliseconds)));
         }
 
         public void RefuseAll(ErrorCode error, string message)
         {
             foreach (var topic in body.TopicData)
             {
-                var topicAnswer = new ProduceResponse.TopicProduceResponse { Name = topic.Name };
-                _response.Responses.Add(topicAnswer);
+                var topicResponse = new ProduceResponse.TopicProduceResponse { Name = topic.Name };
+                _response.Responses.Add(topicResponse);
                 foreach (var partition in topic.PartitionData)
                 {
-                    var answer = new ProduceResponse.PartitionProduceResponse { Index = partition.Index, BaseOffset = -1 };
-                    topicAnswer.PartitionResponses.Add(answer);
-                    Refuse(answer, error, topic.Name, message);
+                    var response = new ProduceResponse.PartitionProduceResponse { Index = partition.Index, BaseOffset = -1 };
+                    topicResponse.PartitionResponses.Add(response);
+                    Refuse(response, error, topic.Name, message);
                 }
             }
 
@@ -96,39 +96,39 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
 
         protected override void Take(int part, IReply reply)
         {
-            var (sent, answer) = _parts[part];
+            var (sent, response) = _parts[part];
             if (reply is Appended && Request.Sequences.NeedsEpochBump(sent))
             {
-                Refuse(answer, ErrorCode.UnknownProducerId, sent.Partition.ToString(), ReusedSequence(sent));
+                Refuse(response, ErrorCode.UnknownProducerId, sent.Partition.ToString(), ReusedSequence(sent));
             }
             else if (reply is Appended appended)
             {
-                answer.BaseOffset = _delayed?.Contains(part) == true ? -1 : appended.BaseOffset.Value;
-                answer.LogAppendTimeMs = appended.LogAppendTime;
-                answer.LogStartOffset = appended.LogStart.Value;
+                response.BaseOffset = _delayed?.Contains(part) == true ? -1 : appended.BaseOffset.Value;
+                response.LogAppendTimeMs = appended.LogAppendTime;
+                response.LogStartOffset = appended.LogStart.Value;
                 Request.Sequences.End(sent, ErrorCode.None);
             }
             else if (reply is AppendRefused refused)
             {
                 var message = refused.Error == AppendError.SequenceReused ? ReusedSequence(sent) : null;
-                Refuse(answer, Request.Sequences.End(sent, CodeOf(refused, sent)), sent.Partition.ToString(), message);
-                answer.LogStartOffset = refused.LogStart.Value;
+                Refuse(response, Request.Sequences.End(sent, CodeOf(refused, sent)), sent.Partition.ToString(), message);
+                response.LogStartOffset = refused.LogStart.Value;
             }
         }
 
         /// <summary>The batch may still have been written. Sequence numbers deduplicate the client's retry.</summary>
-        protected override void TimedOut(int part) => Refuse(_parts[part].Answer, ErrorCode.RequestTimedOut, _parts[part].Sent.Partition.ToString());
+        protected override void TimedOut(int part) => Refuse(_parts[part].Response, ErrorCode.RequestTimedOut, _parts[part].Sent.Partition.ToString());
 
-        private void Append(TopicPartition partition, ReadOnlyMemory<byte>? records, ProduceResponse.PartitionProduceResponse answer)
+        private void Append(TopicPartition partition, ReadOnlyMemory<byte>? records, ProduceResponse.PartitionProduceResponse response)
         {
             var sent = SentBatch.Of(partition, records is { } given ? given.Span : default);
             var isAfterUnwritten = Request.Sequences.Begin(sent);
-            _parts.Add((sent, answer));
+            _parts.Add((sent, response));
             var route = Request.Node.Partitions.FindLeader(partition);
-            var error = Admit(partition, route, records, answer, out var batch, out var split, out var message);
+            var error = Admit(partition, route, records, response, out var batch, out var split, out var message);
             if (error != ErrorCode.None)
             {
-                Refuse(answer, error.OrElsewhere(Request.Node, partition), partition.ToString(), message);
+                Refuse(response, error.OrElsewhere(Request.Node, partition), partition.ToString(), message);
                 Request.Sequences.End(sent, error);
                 return;
             }
@@ -148,17 +148,17 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             });
         }
 
-        private void Copy(TopicPartition partition, ProduceRequest.PartitionProduceData data, ProduceResponse.PartitionProduceResponse answer)
+        private void Copy(TopicPartition partition, ProduceRequest.PartitionProduceData data, ProduceResponse.PartitionProduceResponse response)
         {
             var part = _parts.Count;
-            _parts.Add((SentBatch.Of(partition, default), answer));
+            _parts.Add((SentBatch.Of(partition, default), response));
             if (Request.Node.Partitions.FindLeader(partition) is not { } route)
             {
-                Refuse(answer, MissingRoute.ErrorFor(Request.Node, partition), partition.ToString());
+                Refuse(response, MissingRoute.ErrorFor(Request.Node, partition), partition.ToString());
             }
             else if (CopyAdmission.Check(Request, partition, route, data, out var epoch) is var (error, message))
             {
-                Refuse(answer, error, partition.ToString(), message);
+                Refuse(response, error, partition.ToString(), message);
             }
             else
             {
@@ -193,7 +193,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
         /// <param name="taken">The batch to append, or null.</param>
         /// <param name="split">Null if the batch has no delayed records.</param>
         private ErrorCode Admit(
-            TopicPartition partition, PartitionRoute? route, ReadOnlyMemory<byte>? records, ProduceResponse.PartitionProduceResponse answer,
+            TopicPartition partition, PartitionRoute? route, ReadOnlyMemory<byte>? records, ProduceResponse.PartitionProduceResponse response,
             out BatchLease? taken, out SplitBatch? split, out string? message)
         {
             (taken, split, message) = (null, null, null);
@@ -234,7 +234,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
 
             if (BatchAdmission.Check(partition, route.Settings, bytes.Span, Request.Node.Clock, out var batch, out var times) is { } refusal)
             {
-                return Refuse(refusal, answer, out message);
+                return Refuse(refusal, response, out message);
             }
 
             if (batch.Codec == CompressionCodec.Zstd && Request.Header.Version < FirstVersionWithZstd)
@@ -249,20 +249,20 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             }
 
             times = times with { MayAskForDelay = times.MayAskForDelay && !CopyAdmission.IsMirrored(body.TransactionalId, batch) };
-            var error = DelayAdmission.MayWait(route.Settings, times) ? Split(partition, route.Settings, batch, answer, out split, out message) : ErrorCode.None;
-            return error != ErrorCode.None ? error : Take(partition, route.Settings, bytes, split, times.Newest, answer, out taken, out message);
+            var error = DelayAdmission.MayWait(route.Settings, times) ? Split(partition, route.Settings, batch, response, out split, out message) : ErrorCode.None;
+            return error != ErrorCode.None ? error : Take(partition, route.Settings, bytes, split, times.Newest, response, out taken, out message);
         }
 
         private ErrorCode Split(
-            TopicPartition partition, TopicSettings topic, BatchView batch, ProduceResponse.PartitionProduceResponse answer, out SplitBatch? split, out string? message)
+            TopicPartition partition, TopicSettings topic, BatchView batch, ProduceResponse.PartitionProduceResponse response, out SplitBatch? split, out string? message)
         {
             var node = Request.Node;
-            var admission = new DelayAdmission(node.Node, node.Metadata, node.TopicDefaults, Request.Login.Rights);
+            var admission = new DelayAdmission(node.Node, node.Metadata, node.TopicDefaults, Request.Authentication.Permissions);
             var refusal = admission.Split(partition, topic, batch, node.Clock.GetUtcNow().ToUnixTimeMilliseconds(), Request.RoomLeft, out split);
             message = refusal?.Message;
             if (refusal?.Record is { } record)
             {
-                answer.RecordErrors.Add(new() { BatchIndex = record, BatchIndexErrorMessage = message });
+                response.RecordErrors.Add(new() { BatchIndex = record, BatchIndexErrorMessage = message });
             }
 
             if (refusal?.Error == ErrorCode.TopicAuthorizationFailed)
@@ -276,7 +276,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
         /// <summary>Makes the broker's own copy of a batch that has passed all checks.</summary>
         private ErrorCode Take(
             TopicPartition partition, TopicSettings topic, ReadOnlyMemory<byte> bytes, SplitBatch? split, long maxTimestamp,
-            ProduceResponse.PartitionProduceResponse answer, out BatchLease? taken, out string? message)
+            ProduceResponse.PartitionProduceResponse response, out BatchLease? taken, out string? message)
         {
             message = null;
             if (split is not null)
@@ -289,7 +289,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             Check.That(BatchView.ReadHeader(bytes.Span, bytes.Length, out var batch) == BatchError.None);
             if (BatchAdmission.Recompress(partition, topic, batch, Request.RoomLeft, out taken) is { } tooLarge)
             {
-                return Refuse(tooLarge, answer, out message);
+                return Refuse(tooLarge, response, out message);
             }
 
             if (taken is null)
@@ -305,23 +305,23 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             return ErrorCode.None;
         }
 
-        private ErrorCode Refuse(BatchRefusal refusal, ProduceResponse.PartitionProduceResponse answer, out string message)
+        private ErrorCode Refuse(BatchRefusal refusal, ProduceResponse.PartitionProduceResponse response, out string message)
         {
             message = refusal.Message;
             foreach (var record in refusal.Records.Take(_recordErrorsLeft))
             {
-                answer.RecordErrors.Add(new() { BatchIndex = record });    // clients fall back to the partition's message
+                response.RecordErrors.Add(new() { BatchIndex = record });    // clients fall back to the partition's message
             }
 
-            _recordErrorsLeft -= answer.RecordErrors.Count;
+            _recordErrorsLeft -= response.RecordErrors.Count;
             return refusal.Error.ToErrorCode();
         }
 
-        private void Refuse(ProduceResponse.PartitionProduceResponse answer, ErrorCode error, string what, string? message = null)
+        private void Refuse(ProduceResponse.PartitionProduceResponse response, ErrorCode error, string what, string? message = null)
         {
-            answer.ErrorCode = (short)error;
-            answer.BaseOffset = -1;
-            answer.ErrorMessage = message;
+            response.ErrorCode = (short)error;
+            response.BaseOffset = -1;
+            response.ErrorMessage = message;
             _firstError ??= message ?? $"{what} {error}";
             if (!error.IsRetriable() || error == ErrorCode.CorruptMessage)
             {
@@ -335,7 +335,7 @@ internal sealed class ProduceHandler() : RequestHandler<ProduceRequest>(ApiKey.P
             {
                 if (_refusal is not null)
                 {
-                    Request.TellRefusal(_refusal);
+                    Request.LogRejection(_refusal);
                 }
 
                 CurrentLeaders.AddTo(_response, Request.Header.Version, Request.Node);

@@ -16,7 +16,7 @@ internal sealed class AddOffsetsToTxnHandler() : RequestHandler<AddOffsetsToTxnR
     {
         if (request.Node.Metadata.Current.Topic(TopicNames.ConsumerOffsets) is not { } topic)
         {
-            request.Reply(Answer(ErrorCode.CoordinatorNotAvailable));    // FindCoordinator creates the topic
+            request.Reply(Respond(ErrorCode.CoordinatorNotAvailable));    // FindCoordinator creates the topic
             return;
         }
 
@@ -24,9 +24,9 @@ internal sealed class AddOffsetsToTxnHandler() : RequestHandler<AddOffsetsToTxnR
         new TransactionCall<TransactionAnswered>(
             request,
             _ => new AddToTransaction(request.Part(0), body.TransactionalId, body.ProducerId, body.ProducerEpoch, [partition]),
-            _ => Answer(ErrorCode.None),
-            error => Answer(error.ToErrorCode(request.Header.Version >= FirstVersionWithFenced))).Start();
+            _ => Respond(ErrorCode.None),
+            error => Respond(error.ToErrorCode(request.Header.Version >= FirstVersionWithFenced))).Start();
     }
 
-    private static AddOffsetsToTxnResponse Answer(ErrorCode error) => new() { ErrorCode = (short)error };
+    private static AddOffsetsToTxnResponse Respond(ErrorCode error) => new() { ErrorCode = (short)error };
 }

@@ -17,18 +17,18 @@ internal sealed class AddPartitionsToTxnHandler() : RequestHandler<AddPartitions
         var partitions = body.V3AndBelowTopics.SelectMany(topic => topic.Partitions.Select(partition => new TopicPartition(topic.Name, partition))).ToImmutableArray();
         if (partitions.Any(partition => image.Partition(partition) is null))
         {
-            request.Reply(Answer(body, partition => image.Partition(partition) is null ? ErrorCode.UnknownTopicOrPartition : ErrorCode.OperationNotAttempted));
+            request.Reply(Respond(body, partition => image.Partition(partition) is null ? ErrorCode.UnknownTopicOrPartition : ErrorCode.OperationNotAttempted));
             return;
         }
 
         new TransactionCall<TransactionAnswered>(
             request,
             _ => new AddToTransaction(request.Part(0), body.V3AndBelowTransactionalId, body.V3AndBelowProducerId, body.V3AndBelowProducerEpoch, partitions),
-            _ => Answer(body, _ => ErrorCode.None),
-            error => Answer(body, _ => error.ToErrorCode(request.Header.Version >= FirstVersionWithFenced))).Start();
+            _ => Respond(body, _ => ErrorCode.None),
+            error => Respond(body, _ => error.ToErrorCode(request.Header.Version >= FirstVersionWithFenced))).Start();
     }
 
-    private static AddPartitionsToTxnResponse Answer(AddPartitionsToTxnRequest body, Func<TopicPartition, ErrorCode> errorOf) => new()
+    private static AddPartitionsToTxnResponse Respond(AddPartitionsToTxnRequest body, Func<TopicPartition, ErrorCode> errorOf) => new()
     {
         ResultsByTopicV3AndBelow =
         [

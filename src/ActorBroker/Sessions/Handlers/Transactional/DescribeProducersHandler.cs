@@ -13,7 +13,7 @@ internal sealed class DescribeProducersHandler() : RequestHandler<DescribeProduc
 
     private sealed class Call(PendingRequest request) : GatherCall(request)
     {
-        private readonly List<DescribeProducersResponse.PartitionResponse> _answers = [];
+        private readonly List<DescribeProducersResponse.PartitionResponse> _responses = [];
         private readonly DescribeProducersResponse _response = new();
 
         protected override IResponse Response => _response;
@@ -22,37 +22,37 @@ internal sealed class DescribeProducersHandler() : RequestHandler<DescribeProduc
         {
             foreach (var topic in body.Topics)
             {
-                var topicAnswer = new DescribeProducersResponse.TopicResponse { Name = topic.Name };
-                _response.Topics.Add(topicAnswer);
+                var topicResponse = new DescribeProducersResponse.TopicResponse { Name = topic.Name };
+                _response.Topics.Add(topicResponse);
                 foreach (var index in topic.PartitionIndexes)
                 {
-                    var answer = new DescribeProducersResponse.PartitionResponse { PartitionIndex = index };
-                    topicAnswer.Partitions.Add(answer);
-                    _answers.Add(answer);
+                    var response = new DescribeProducersResponse.PartitionResponse { PartitionIndex = index };
+                    topicResponse.Partitions.Add(response);
+                    _responses.Add(response);
                     var name = new TopicPartition(topic.Name, index);
                     if (Request.Node.Partitions.Find(name) is { ServesReaders: true } route)
                     {
-                        Ask(_answers.Count - 1, route.Actor, new ListProducers(Request.Part(_answers.Count - 1)));
+                        Ask(_responses.Count - 1, route.Actor, new ListProducers(Request.Part(_responses.Count - 1)));
                     }
                     else
                     {
-                        answer.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
+                        response.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, name);
                     }
                 }
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
         {
             if (reply is FetchRefused refused)
             {
-                _answers[part].ErrorCode = (short)refused.Error.ToErrorCode();
+                _responses[part].ErrorCode = (short)refused.Error.ToErrorCode();
             }
             else if (reply is ProducersListed listed)
             {
-                _answers[part].ActiveProducers = [.. listed.Producers.Select(producer => new DescribeProducersResponse.ProducerState
+                _responses[part].ActiveProducers = [.. listed.Producers.Select(producer => new DescribeProducersResponse.ProducerState
                 {
                     ProducerId = producer.ProducerId,
                     ProducerEpoch = producer.Epoch,
@@ -64,6 +64,6 @@ internal sealed class DescribeProducersHandler() : RequestHandler<DescribeProduc
             }
         }
 
-        protected override void TimedOut(int part) => _answers[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
+        protected override void TimedOut(int part) => _responses[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
     }
 }

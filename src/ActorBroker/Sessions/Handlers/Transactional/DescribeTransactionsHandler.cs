@@ -24,7 +24,7 @@ internal sealed class DescribeTransactionsHandler() : RequestHandler<DescribeTra
                 Ask(part, Request.Node.Transactions, new DescribeTransaction(Request.Part(part), id));
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
@@ -34,7 +34,7 @@ internal sealed class DescribeTransactionsHandler() : RequestHandler<DescribeTra
             {
                 var error = reply switch
                 {
-                    TransactionAnswered answered => answered.Error,
+                    TransactionAnswered responded => responded.Error,
                     TransactionDescribed refused => refused.Error,
                     _ => TransactionError.CoordinatorNotAvailable,
                 };

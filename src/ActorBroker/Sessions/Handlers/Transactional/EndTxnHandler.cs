@@ -8,12 +8,12 @@ namespace ActorBroker.Sessions.Handlers.Transactional;
 internal sealed class EndTxnHandler() : RequestHandler<EndTxnRequest>(ApiKey.EndTxn)
 {
     private const short FirstVersionWithFenced = 2;
-    private const short FirstVersionThatRises = 5;
+    private const short FirstVersionWithEpochBump = 5;
 
     protected override void Handle(PendingRequest request, EndTxnRequest body) => new TransactionCall<ProducerBegun>(
         request,
         fresh => new FinishTransaction(
-            request.Part(0), body.TransactionalId, body.ProducerId, body.ProducerEpoch, body.Committed, request.Header.Version >= FirstVersionThatRises, fresh),
+            request.Part(0), body.TransactionalId, body.ProducerId, body.ProducerEpoch, body.Committed, request.Header.Version >= FirstVersionWithEpochBump, fresh),
         ended => new EndTxnResponse { ProducerId = ended.ProducerId, ProducerEpoch = ended.ProducerEpoch },
         error => new EndTxnResponse { ErrorCode = (short)error.ToErrorCode(request.Header.Version >= FirstVersionWithFenced) }).Start();
 }

@@ -14,7 +14,7 @@ internal sealed class InitProducerIdHandler() : RequestHandler<InitProducerIdReq
     {
         if (body is { ProducerId: -1, ProducerEpoch: not -1 } or { ProducerId: not -1, ProducerEpoch: -1 })
         {
-            request.TellRefusal($"producer id {body.ProducerId} with epoch {body.ProducerEpoch}: set both, or both to -1");
+            request.LogRejection($"producer id {body.ProducerId} with epoch {body.ProducerEpoch}: set both, or both to -1");
             request.Reply(Refusal(ErrorCode.InvalidRequest));
         }
         else if (body.TransactionalId is not { } id)
@@ -23,7 +23,7 @@ internal sealed class InitProducerIdHandler() : RequestHandler<InitProducerIdReq
         }
         else if (id.Length == 0)
         {
-            request.TellRefusal("the transactional id is empty");
+            request.LogRejection("the transactional id is empty");
             request.Reply(Refusal(ErrorCode.InvalidRequest));
         }
         else
@@ -51,7 +51,7 @@ internal sealed class InitProducerIdHandler() : RequestHandler<InitProducerIdReq
         public void Start()
         {
             Ask(0, Request.Node.Metadata.Controller, new ReserveProducerId(Request.Part(0)));
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)

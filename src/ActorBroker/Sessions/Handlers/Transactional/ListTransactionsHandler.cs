@@ -20,7 +20,7 @@ internal sealed class ListTransactionsHandler() : RequestHandler<ListTransaction
         Regex? pattern = null;
         if (body.TransactionalIdPattern is { Length: > 0 } text && (pattern = Re2Pattern.Read(text, out var error)) is null)
         {
-            request.TellRefusal(error!);
+            request.LogRejection(error!);
             request.Reply(new ListTransactionsResponse { ErrorCode = (short)ErrorCode.InvalidRegularExpression });
             return;
         }
@@ -38,7 +38,7 @@ internal sealed class ListTransactionsHandler() : RequestHandler<ListTransaction
         {
             _response.UnknownStateFilters = [.. body.StateFilters.Where(state => !States.Contains(state))];
             Ask(0, Request.Node.Transactions, new ListTransactions(Request.Part(0)));
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
@@ -55,7 +55,7 @@ internal sealed class ListTransactionsHandler() : RequestHandler<ListTransaction
             {
                 if (pattern is not null && Request.Node.Clock.GetElapsedTime(began) > MatchingMax)
                 {
-                    Request.TellRefusal($"matching the transactional IDs takes over {MatchingMax.TotalSeconds} s: use a simpler pattern");
+                    Request.LogRejection($"matching the transactional IDs takes over {MatchingMax.TotalSeconds} s: use a simpler pattern");
                     (_response.ErrorCode, _response.TransactionStates) = ((short)ErrorCode.InvalidRegularExpression, []);
                     return;
                 }

@@ -6,10 +6,10 @@ namespace ActorBroker.Sessions.Handlers.Transactional;
 
 /// <summary>A request that is one command to a transactional id's coordinator.</summary>
 /// <param name="command">Builds the command from an unused producer ID, or −1. The few commands that need an ID are resent with one.</param>
-/// <param name="answer">Converts the coordinator's reply to the response.</param>
+/// <param name="response">Converts the coordinator's reply to the response.</param>
 /// <param name="refusal">Builds the error response.</param>
 internal sealed class TransactionCall<TReply>(
-    PendingRequest request, Func<long, ITransactionCommand> command, Func<TReply, IResponse> answer, Func<TransactionError, IResponse> refusal) : IReplyTarget
+    PendingRequest request, Func<long, ITransactionCommand> command, Func<TReply, IResponse> response, Func<TransactionError, IResponse> refusal) : IReplyTarget
     where TReply : class, IReply
 {
     public void Start()
@@ -35,7 +35,7 @@ internal sealed class TransactionCall<TReply>(
                 Refuse(error);
                 break;
             case TReply expected:
-                request.Reply(answer(expected));
+                request.Reply(response(expected));
                 break;
             default:
                 Refuse(TransactionError.CoordinatorNotAvailable);
@@ -55,7 +55,7 @@ internal sealed class TransactionCall<TReply>(
     {
         if (error is TransactionError.ProducerFenced or TransactionError.InvalidTimeout or TransactionError.InvalidTransactionState or TransactionError.InvalidProducerIdMapping)
         {
-            request.TellRefusal($"transactional id {command(-1).TransactionalId}: {error.ToErrorCode()}");
+            request.LogRejection($"transactional id {command(-1).TransactionalId}: {error.ToErrorCode()}");
         }
 
         request.Reply(refusal(error));

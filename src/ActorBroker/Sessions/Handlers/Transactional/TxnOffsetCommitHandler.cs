@@ -22,15 +22,15 @@ internal sealed class TxnOffsetCommitHandler() : RequestHandler<TxnOffsetCommitR
             new CommittedOffset(new Offset(partition.CommittedOffset), new LeaderEpoch(partition.CommittedLeaderEpoch), partition.CommittedMetadata ?? "", now)))).ToImmutableArray();
         new GroupCall<OffsetsCommitted>(
             request,
-            committed => Answer(body, committed.Outcomes),
-            error => Answer(body, [.. offsets.Select(_ => error)]))
+            committed => Respond(body, committed.Outcomes),
+            error => Respond(body, [.. offsets.Select(_ => error)]))
             .Send(new CommitOffsets(request.Part(0), body.GroupId, body.GenerationId, body.MemberId, body.GroupInstanceId, offsets)
             {
                 Transaction = new BatchTransaction(body.TransactionalId, body.ProducerId, body.ProducerEpoch, request.Header.Version >= FirstVersionThatJoins),
             });
     }
 
-    private static TxnOffsetCommitResponse Answer(TxnOffsetCommitRequest body, ImmutableArray<GroupError> outcomes)
+    private static TxnOffsetCommitResponse Respond(TxnOffsetCommitRequest body, ImmutableArray<GroupError> outcomes)
     {
         var next = 0;
         return new TxnOffsetCommitResponse

@@ -16,7 +16,7 @@ internal sealed class WriteTxnMarkersHandler() : RequestHandler<WriteTxnMarkersR
 
     private sealed class Call(PendingRequest request) : GatherCall(request)
     {
-        private readonly List<WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult> _answers = [];
+        private readonly List<WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult> _responses = [];
         private readonly WriteTxnMarkersResponse _response = new();
 
         protected override IResponse Response => _response;
@@ -25,54 +25,54 @@ internal sealed class WriteTxnMarkersHandler() : RequestHandler<WriteTxnMarkersR
         {
             foreach (var marker in body.Markers)
             {
-                var markerAnswer = new WriteTxnMarkersResponse.WritableTxnMarkerResult { ProducerId = marker.ProducerId };
-                _response.Markers.Add(markerAnswer);
+                var markerResponse = new WriteTxnMarkersResponse.WritableTxnMarkerResult { ProducerId = marker.ProducerId };
+                _response.Markers.Add(markerResponse);
                 foreach (var topic in marker.Topics)
                 {
-                    var topicAnswer = new WriteTxnMarkersResponse.WritableTxnMarkerTopicResult { Name = topic.Name };
-                    markerAnswer.Topics.Add(topicAnswer);
+                    var topicResponse = new WriteTxnMarkersResponse.WritableTxnMarkerTopicResult { Name = topic.Name };
+                    markerResponse.Topics.Add(topicResponse);
                     foreach (var index in topic.PartitionIndexes)
                     {
-                        var answer = new WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult { PartitionIndex = index };
-                        topicAnswer.Partitions.Add(answer);
-                        _answers.Add(answer);
-                        End(marker, new TopicPartition(topic.Name, index), answer);
+                        var response = new WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult { PartitionIndex = index };
+                        topicResponse.Partitions.Add(response);
+                        _responses.Add(response);
+                        End(marker, new TopicPartition(topic.Name, index), response);
                     }
                 }
             }
 
-            AnswerWhenAllReplied();
+            RespondWhenAllReplied();
         }
 
         protected override void Take(int part, IReply reply)
         {
             if (reply is AppendRefused refused)
             {
-                _answers[part].ErrorCode = (short)refused.Error.ToErrorCode();
+                _responses[part].ErrorCode = (short)refused.Error.ToErrorCode();
             }
         }
 
-        protected override void TimedOut(int part) => _answers[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
+        protected override void TimedOut(int part) => _responses[part].ErrorCode = (short)ErrorCode.RequestTimedOut;
 
-        private void End(WriteTxnMarkersRequest.WritableTxnMarker marker, TopicPartition partition, WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult answer)
+        private void End(WriteTxnMarkersRequest.WritableTxnMarker marker, TopicPartition partition, WriteTxnMarkersResponse.WritableTxnMarkerPartitionResult response)
         {
             if (marker.ProducerId < 0 || marker.ProducerEpoch < 0)
             {
-                answer.ErrorCode = (short)ErrorCode.InvalidRequest;
-                Request.TellRefusal($"{partition}: no producer has id {marker.ProducerId} and epoch {marker.ProducerEpoch}");
+                response.ErrorCode = (short)ErrorCode.InvalidRequest;
+                Request.LogRejection($"{partition}: no producer has id {marker.ProducerId} and epoch {marker.ProducerEpoch}");
                 return;
             }
 
             if (Request.Node.Partitions.FindLeader(partition) is not { Fenced: null } route)
             {
-                answer.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, partition);
+                response.ErrorCode = (short)MissingRoute.ErrorFor(Request.Node, partition);
                 return;
             }
 
             var now = Request.Node.Clock.GetUtcNow().ToUnixTimeMilliseconds();
             var type = marker.TransactionResult ? ControlType.Commit : ControlType.Abort;
             var bytes = ControlRecord.EndMarker(type, marker.ProducerId, marker.ProducerEpoch, marker.CoordinatorEpoch, now);
-            var part = _answers.Count - 1;
+            var part = _responses.Count - 1;
             if (partition.Topic == TopicNames.ConsumerOffsets)
             {
                 Ask(part, Request.Node.Groups, new EndGroupTransaction(Request.Part(part), partition.Partition, marker.ProducerId, marker.TransactionResult, bytes));

@@ -1,0 +1,65 @@
+using ActorBroker.Messages;
+
+namespace ActorBroker.Cli.Commands.Security;
+
+/// <summary>The command line's names for ACL operations, and the roles that stand for several of them.</summary>
+internal static class AclSyntax
+{
+    private static readonly Dictionary<string, Dictionary<ResourceKind, AccessOperation[]>> Roles = new()
+    {
+        ["reader"] = new() { [ResourceKind.Topic] = [AccessOperation.Read], [ResourceKind.Group] = [AccessOperation.Read] },
+        ["writer"] = new() { [ResourceKind.Topic] = [AccessOperation.Write], [ResourceKind.TransactionalId] = [AccessOperation.Write] },
+
+        // Without Alter on the cluster, which manages ACLs and users: an operator could use it to gain any permission.
+        ["operator"] = new()
+        {
+            [ResourceKind.Topic] =
+            [
+                AccessOperation.Describe, AccessOperation.Create, AccessOperation.Alter, AccessOperation.Delete, AccessOperation.DescribeConfigs, AccessOperation.AlterConfigs,
+            ],
+            [ResourceKind.Group] = [AccessOperation.Describe, AccessOperation.Delete],
+            [ResourceKind.TransactionalId] = [AccessOperation.Describe],
+            [ResourceKind.Cluster] = [AccessOperation.Describe, AccessOperation.Create, AccessOperation.DescribeConfigs, AccessOperation.AlterConfigs],
+        },
+        ["administrator"] = Enum.GetValues<ResourceKind>().Where(kind => kind != ResourceKind.Any).ToDictionary(kind => kind, _ => new[] { AccessOperation.All }),
+    };
+
+    public const string Help = "reader (of topics and groups), writer (to topics, with transactional ids), operator (all but records, "
+        + "users and ACLs), administrator (all); or single operations: read, write, create, delete, alter, describe, describe-configs, "
+        + "alter-configs, idempotent-write, all.";
+
+    public static string NameOf(AccessOperation operation) => Kebab(operation.ToString());
+
+    public static string NameOf(ResourceKind resource) => Kebab(resource.ToString());
+
+    /// <param name="resources">The resources that the user named. If there are none, the roles operator and administrator apply to all.</param>
+    /// <exception cref="UsageException">The role or operation is unknown, or does not apply to a resource.</exception>
+    public static IReadOnlyList<AccessRule> Read(string user, string word, IReadOnlyList<(ResourceKind Kind, string Name)> resources, string host, bool isAllowed)
+    {
+        var operations = Roles.GetValueOrDefault(word)
+            ?? (Enum.GetValues<AccessOperation>().Where(each => each != AccessOperation.Any && NameOf(each) == word).ToArray() is [var single]
+                ? resources.Select(resource => resource.Kind).Distinct().ToDictionary(kind => kind, _ => new[] { single })
+                : throw new UsageException($"'{word}' is not a role or an operation. Use: {Help}"));
+        if (resources.Count == 0)
+        {
+            resources = word is "operator" or "administrator"
+                ? [.. operations.Keys.Select(kind => (kind, kind == ResourceKind.Cluster ? AccessRule.ClusterName : AccessRule.Everything))]
+                : throw new UsageException($"{word} needs a resource: --topic orders, --topic 'orders*', --group billing, --cluster");
+        }
+
+        if (resources.FirstOrDefault(resource => !operations.ContainsKey(resource.Kind)) is { Name: { } name } wrong)
+        {
+            throw new UsageException($"{word} does not apply to {NameOf(wrong.Kind)} {name}");
+        }
+
+        return
+        [
+            .. resources.SelectMany(resource => operations[resource.Kind], (resource, operation) => new AccessRule(
+                resource.Kind, IsPrefix(resource.Name) ? resource.Name[..^1] : resource.Name, IsPrefix(resource.Name), Principals.Parse(user), host, operation, isAllowed)),
+        ];
+    }
+
+    private static bool IsPrefix(string name) => name.Length > 1 && name.EndsWith('*');
+
+    private static string Kebab(string name) => string.Concat(name.Select((letter, i) => char.IsUpper(letter) ? $"{(i > 0 ? "-" : "")}{char.ToLowerInvariant(letter)}" : letter.ToString()));
+}

@@ -1,0 +1,124 @@
+using System.CommandLine;
+using System.Text.RegularExpressions;
+using ActorBroker.Cli.Commands;
+using ActorBroker.Client.Connectors;
+
+namespace ActorBroker.Cli.Connectors;
+
+/// <summary>Changes connector descriptions, and waits for the workers to report the result.</summary>
+internal sealed partial class ConnectorAdmin(CommandContext context, ConnectorCatalog catalog)
+{
+    public static readonly Option<string> Group = new("--group")
+    {
+        Description = "The group of workers.",
+        Recursive = true,
+        DefaultValueFactory = _ => ConnectorCatalog.DefaultGroup,
+    };
+
+    public static readonly Option<string[]> Set = Opt.Many("--set", "A connector setting; an empty value removes it.", "NAME=VALUE");
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+
+    public ConnectorCatalog Catalog => catalog;
+
+    public static async Task<ConnectorAdmin> OpenAsync(CommandContext context) => new(context, new ConnectorCatalog(await context.ClientAsync(), Checked(context.Get(Group))));
+
+    public async Task<ConnectorDescription> FindAsync(string name) =>
+        await TryFindAsync(name) ?? throw new CliException($"there is no connector {name}: `actorbroker connect status` lists them");
+
+    /// <summary>Creates or replaces a connector. A new one that fails to start is deleted again.</summary>
+    public async Task CreateAsync(ConnectorDescription connector, bool mayReplace)
+    {
+        if (await TryFindAsync(Checked(connector.Name)) is { } old)
+        {
+            if (!mayReplace) throw new CliException($"there is a connector {old.Name} already: give another --name, or --replace its settings");
+            if (old.Kind != connector.Kind) throw new CliException($"{old} cannot change its kind: delete it first");
+            await ChangeAsync(connector with { Lineage = old.Lineage });
+        }
+        else if (await PutAsync(WithSettings(connector, null)) is (var stored, { } error))
+        {
+            try
+            {
+                await DeleteAsync(stored);
+            }
+            catch (CliException cleanup)
+            {
+                error = $"{error}. The cleanup failed too: {cleanup.Message}";
+            }
+
+            throw new CliException($"connector {connector.Name} is not created: {error}");
+        }
+    }
+
+    /// <summary>Changes a connector. New settings or an offset reset are rolled back if it fails to start with them.</summary>
+    public async Task ChangeAsync(ConnectorDescription connector)
+    {
+        var old = await FindAsync(connector.Name);
+        var (stored, error) = await PutAsync(WithSettings(connector, old));
+        var isUndone = error is not null && (stored.Lineage != old.Lineage
+            ? (await catalog.ReadPositionsAsync(stored, ct: context.Cancellation)).IsEmpty
+            : !stored.Settings.ToHashSet().SetEquals(old.Settings));
+        if (isUndone) await catalog.PutAsync(old, context.Cancellation);
+        if (stored.Lineage != old.Lineage) await catalog.PositionsOf(isUndone ? stored : old).DeleteAsync(context.Cancellation);
+        if (error is not null) throw new CliException($"connector {old.Name} {(isUndone ? "is left as it was" : "is failing, and is being retried")}: {error}");
+    }
+
+    public async Task DeleteAsync(ConnectorDescription connector)
+    {
+        var stored = await catalog.PutAsync(connector with { Goal = ConnectorGoal.Delete }, context.Cancellation);
+        ConnectorStatus? status = null;
+        var isGone = false;
+
+        // The first attempts may fail because the stopped run still holds the source.
+        await WaitAsync(async () => (isGone = await TryFindAsync(stored.Name) is null) || (status = await StatusAsync(stored))?.Failures > 2);
+        if (!isGone) throw new CliException($"connector {stored.Name} is deleted as soon as that can be done, or at once with --force: {status?.Error ?? "no worker has responded"}");
+    }
+
+    private static string Checked(string name) => ConnectorCatalog.ProblemWith(name) is { } problem ? throw new UsageException(problem) : name;
+
+    [GeneratedRegex(@"(password|pwd|secret|secret-key|api-key|authorization)\s*=(?![^;]*\{(env|file):)", RegexOptions.IgnoreCase)]
+    private static partial Regex InlineSecret();
+
+    private ConnectorDescription WithSettings(ConnectorDescription connector, ConnectorDescription? old)
+    {
+        var settings = connector.Settings.ToDictionary();
+        foreach (var (name, value) in Opt.Pairs(Set.Name, context.Get(Set)))
+        {
+            if (value.Length == 0) settings.Remove(name);
+            else settings[name] = value;
+        }
+
+        foreach (var (name, _) in settings.Where(each => old?.Settings.Contains(each) != true && InlineSecret().IsMatch($"{each.Key}={each.Value}")))
+        {
+            context.Io.Error.WriteLine($"warning: the secret in {name} is stored in a topic as it is; {{env:CONNECT_NAME}} or {{file:NAME}} would leave it with the workers");
+        }
+
+        return connector with { Settings = settings };
+    }
+
+    /// <returns>The stored description, and the error if the connector fails. Success is printed.</returns>
+    private async Task<(ConnectorDescription Stored, string? Error)> PutAsync(ConnectorDescription connector)
+    {
+        var stored = await catalog.PutAsync(connector, context.Cancellation);
+        ConnectorStatus? status = null;
+        await WaitAsync(async () => (status = await StatusAsync(stored)) is { State: not ConnectorState.Starting });
+        if (status is null) throw new CliException($"connector {stored.Name} is stored, but no worker has taken it: is one running (`actorbroker-node connect`, or a node with actorbroker.connect.enabled)?");
+        if (status.State == ConnectorState.Failing) return (stored, status.Error);
+        context.Report($"connector {stored.Name} is {ConnectStatusCommand.StateOf(stored, status)} on {status.Worker}", ConnectStatusCommand.ToJson(stored, status));
+        await context.Output.FlushAsync(context.Cancellation);
+        return (stored, null);
+    }
+
+    private async Task WaitAsync(Func<Task<bool>> isOver)
+    {
+        var clock = context.Io.Clock;
+        for (var began = clock.GetTimestamp(); !await isOver() && clock.GetElapsedTime(began) < context.Admin.Options.RequestTimeout;)
+        {
+            await Task.Delay(PollInterval, clock, context.Cancellation);
+        }
+    }
+
+    private async Task<ConnectorDescription?> TryFindAsync(string name) => (await catalog.ListAsync(ct: context.Cancellation)).GetValueOrDefault(name);
+
+    private async Task<ConnectorStatus?> StatusAsync(ConnectorDescription connector) =>
+        (await catalog.ReadStatusesAsync(context.Cancellation)).GetValueOrDefault(connector.Name) is { } status && status.Revision == connector.Revision ? status : null;
+}

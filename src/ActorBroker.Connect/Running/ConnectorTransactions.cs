@@ -1,0 +1,163 @@
+using System.Collections.Immutable;
+using System.Globalization;
+using System.Text;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+
+namespace ActorBroker.Connect.Running;
+
+/// <summary>The transactional writer of one connector run: commits records, dead letters and offsets atomically.</summary>
+internal sealed class ConnectorTransactions(
+    WorkerContext site, ConnectorDescription description, CommonSettings common, Action<Progressed> onProgress, ConnectorTask? task = null)
+    : IAsyncDisposable
+{
+    /// <summary>The record size limit of created topics. Database rows are larger than typical events.</summary>
+    private const int RecordBytesMax = 16 * ByteSizes.MiB;
+    private const int ExcerptMax = 2000;
+    private const string LimitSetting = "max.message.bytes";
+    private readonly CompactedTopic _positions = site.Catalog.PositionsOf(description);
+    private readonly Dictionary<string, (int Partitions, long BytesMax)> _topics = [];
+    private readonly Producer<byte[], byte[]> _producer = ProducerOf(site, description, task ?? ConnectorTask.Only);
+
+    public ConnectorTask Part => task ?? ConnectorTask.Only;
+
+    public ImmutableDictionary<string, string> Positions { get; private set; } = [];
+
+    /// <summary>Fences the previous run, and only then reads its offsets.</summary>
+    public async Task TakeOverAsync(CancellationToken ct)
+    {
+        await _positions.EnsureAsync(ct);
+        await FenceAsync(_producer, ct);
+        await ReloadAsync(ct);
+    }
+
+    /// <summary>Fences the tasks of a sink's previous task count, which divided the partitions differently.</summary>
+    public async Task FenceOtherTasksAsync(CancellationToken ct)
+    {
+        // A task that restarts before its worker has seen the new count must neither run nor fence its successors.
+        if ((await site.Catalog.ListAsync(ct: ct)).GetValueOrDefault(description.Name) is { } current
+            && ConnectorTask.CountIn(current.Settings) != Part.Count)
+        {
+            throw new ConnectorException("the number of tasks has changed; this task is being replaced");
+        }
+
+        var previous = ConnectorTask.CountIn(Positions);
+        if (previous == Part.Count) return;
+        foreach (var other in ConnectorTask.All(previous))
+        {
+            await using var producer = ProducerOf(site, description, other);
+            try
+            {
+                await FenceAsync(producer, ct);
+            }
+            catch (ProducerFencedException)
+            {
+                // Another new task has just done the same.
+            }
+        }
+
+        await ReloadAsync(ct);
+    }
+
+    /// <summary>Includes what the connector's other tasks have stored.</summary>
+    public async Task ReloadAsync(CancellationToken ct) =>
+        Positions = await site.Catalog.ReadPositionsAsync(description, waitsForTransactions: true, ct);
+
+    /// <summary>Returns a topic's partition count and record size limit, and creates the topic if it is missing.</summary>
+    /// <param name="isFresh">Whether to bypass the cache.</param>
+    public async ValueTask<(int Partitions, long BytesMax)> TopicAsync(string topic, bool isFresh, CancellationToken ct)
+    {
+        if (!isFresh && _topics.TryGetValue(topic, out var known)) return known;
+        RefuseInternal(topic);
+        var found = await site.Client.Admin.EnsureTopicAsync(
+            new NewTopic(topic, common.Partitions, Configs: new Dictionary<string, string> { [LimitSetting] = $"{RecordBytesMax}" }), ct);
+        var limit = (await site.Client.Admin.DescribeConfigsAsync(topic, ct: ct)).FirstOrDefault(entry => entry.Name == LimitSetting)?.Value;
+        return _topics[topic] = (found.Partitions.Length, limit is null ? ByteSizes.MiB : long.Parse(limit, CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>Creates a missing topic with compaction. An existing topic is checked, never changed.</summary>
+    public async Task RequireCompactedAsync(string topic, CancellationToken ct)
+    {
+        const string Policy = "cleanup.policy";
+        RefuseInternal(topic);
+        var configs = new Dictionary<string, string> { [LimitSetting] = $"{RecordBytesMax}", [Policy] = "compact" };
+        await site.Client.Admin.EnsureTopicAsync(new NewTopic(topic, common.Partitions, Configs: configs), ct);
+        var policy = (await site.Client.Admin.DescribeConfigsAsync(topic, ct: ct)).FirstOrDefault(entry => entry.Name == Policy)?.Value;
+        if (policy?.Contains("compact", StringComparison.Ordinal) == false)
+        {
+            throw new ConnectorException($"topic {topic} exists with {Policy}={policy}: set it to compact, or remove the setting compact");
+        }
+    }
+
+    /// <param name="done">The number of processed records, for the status.</param>
+    public async Task CommitAsync(
+        IReadOnlyList<ProducerRecord<byte[], byte[]>> records, IReadOnlyList<Rejection> rejections, IDictionary<string, string?> positions, int done, CancellationToken ct)
+    {
+        List<ProducerRecord<byte[], byte[]>> all = [.. records];
+        foreach (var rejection in rejections) all.Add(await DeadLetterAsync(rejection, ct));
+        var after = Positions;
+        foreach (var (name, position) in positions.Where(each => Positions.GetValueOrDefault(each.Key) != each.Value))
+        {
+            all.Add(new(_positions.Name, Encoding.UTF8.GetBytes(name), position is null ? null : Encoding.UTF8.GetBytes(position)));
+            after = position is null ? after.Remove(name) : after.SetItem(name, position);
+        }
+
+        if (all.Count > 0)
+        {
+            await using var transaction = await _producer.BeginTransactionAsync(ct);
+            await SendAsync(all, ct);
+            await transaction.CommitAsync(ct);
+        }
+
+        onProgress(new Progressed(Positions = after, done, rejections.Count));
+    }
+
+    public ValueTask DisposeAsync() => _producer.DisposeAsync();
+
+    private static Producer<byte[], byte[]> ProducerOf(WorkerContext site, ConnectorDescription connector, ConnectorTask task) =>
+        site.Client.CreateProducer<byte[], byte[]>(new()
+        {
+            TransactionalId = $"{site.Catalog.GroupId}.{connector.Name}{task.Suffix}",
+            CloseTimeout = TimeSpan.FromSeconds(2),
+        });
+
+    private static async Task FenceAsync(Producer<byte[], byte[]> producer, CancellationToken ct) =>
+        await (await producer.BeginTransactionAsync(ct)).AbortAsync(ct);
+
+    private static void RefuseInternal(string topic)
+    {
+        if (!InternalNames.HasPrefix(topic)) return;
+        throw new ConnectorException($"no connector writes to {topic}: names that begin with __ are reserved for internal topics");
+    }
+
+    /// <summary>Fails early if a topic was deleted, because the producer would wait until its records time out. The next run recreates the topic.</summary>
+    private async Task SendAsync(List<ProducerRecord<byte[], byte[]>> records, CancellationToken ct)
+    {
+        Task sent = Task.WhenAll(records.Select(record => _producer.SendAsync(record, ct)));
+        while (true)
+        {
+            await sent.WaitAsync(site.Options.MeasureInterval, site.Options.Clock, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            if (sent.IsCompleted) break;
+            ct.ThrowIfCancellationRequested();
+            var present = (await site.Client.Admin.ListTopicsAsync(ct: ct)).Select(topic => topic.Name);
+            if (records.Select(record => record.Topic).Except(present).FirstOrDefault() is { } gone) throw new ConnectorException($"topic {gone} was deleted: it is recreated empty");
+        }
+
+        await sent;
+    }
+
+    private async Task<ProducerRecord<byte[], byte[]>> DeadLetterAsync(Rejection rejection, CancellationToken ct)
+    {
+        var (key, value, own, origin, reason) = rejection;
+        var topic = common.DeadLetterTopic ?? throw new ConnectorException($"{origin}: {reason}");
+        (origin, reason) = (common.WithoutSecrets(origin), common.WithoutSecrets(reason));
+        reason = reason[..Math.Min(reason.Length, ExcerptMax)];
+        var now = site.Options.Clock.GetUtcNow();
+        var headers = DeadLetter.HeadersFor(own, reason, origin, now);
+        return SourceBatch.BytesOf(key, value, headers) <= (await TopicAsync(topic, isFresh: false, ct)).BytesMax
+            ? new(topic, key, value) { Headers = headers }
+            : new(topic, Excerpt(key), Excerpt(value)) { Headers = DeadLetter.HeadersFor([], $"{reason} (this is only its beginning)", origin, now) };
+
+        static byte[]? Excerpt(byte[]? bytes) => bytes?[..Math.Min(bytes.Length, ExcerptMax)];
+    }
+}

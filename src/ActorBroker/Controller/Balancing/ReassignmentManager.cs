@@ -1,0 +1,390 @@
+using System.Collections.Immutable;
+using ActorBroker.Cluster;
+using ActorBroker.Controller.Leaders;
+using ActorBroker.Messages;
+using Akka.Event;
+
+namespace ActorBroker.Controller.Balancing;
+
+/// <summary>Plans partition reassignments on the metadata leader, and ensures that each one finishes or is cancelled.</summary>
+/// <remarks>After <see cref="MovesStarted"/>, the partition's leader adds the new replica to its Raft group and reports that. After <see cref="MoveFinished"/>, it removes the old replica and reports again. After <see cref="MoveCancelled"/>, it removes the new one.</remarks>
+internal sealed class ReassignmentManager(IMetadataLeader leadership)
+{
+    private static readonly TimeSpan PlanInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly Dictionary<long, TimeSpan> _started = [];
+    private readonly Dictionary<TopicPartition, TimeSpan> _failedUntil = [];
+    private readonly HashSet<long> _ending = [];
+    private readonly Dictionary<NodeId, TimeSpan> _offlineSince = [];
+    private readonly HashSet<NodeId> _loggedLost = [];
+    private TimeSpan _steadySince;
+    private TimeSpan _nextPlan;
+    private int _finished;
+    private string _nodesSeen = "";
+    private readonly HashSet<ReportReplicaLost> _lostReplicas = [];
+
+    /// <summary>The inputs of the last plan, if it found nothing to do.</summary>
+    private PlanInputs? _settled;
+    private ImmutableDictionary<string, TopicImage>? _scannedTopics;
+    private (Guid TopicId, int Partition, PartitionMove Move)[] _inProgress = [];
+
+    /// <summary>Stores manual placements. They take priority over automatic reassignments, and last until an operator changes them.</summary>
+    public void Reassign(MovePartitions command, CommandSender sender, Func<ImmutableArray<NodeId>, string?> wrongReplicas)
+    {
+        var refusals = ImmutableArray.CreateBuilder<MoveRefusal?>(command.Targets.Length);
+        List<PlacedPartition> placed = [];
+        foreach (var target in command.Targets)
+        {
+            refusals.Add(Take(target, wrongReplicas, placed));
+        }
+
+        var reply = new MovesPlanned(command.Id, refusals.ToImmutable());
+        if (placed.Count == 0)
+        {
+            leadership.Reply(sender, reply);
+            return;
+        }
+
+        leadership.Propose([new PartitionsPlaced([.. placed])], reply, isCommitted => leadership.Reply(sender, isCommitted
+            ? reply
+            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the reassignment started.")));
+        Plan();
+    }
+
+    public void OnReady(ReportReassignmentReady ready)
+    {
+        var move = ready.Move;
+        if (Find(move.TopicId, move.Partition) is not { Move: { } under } partition || under.Number != move.Number)
+        {
+            return;
+        }
+
+        // Ignore a report from a stale epoch: the current leader sends its own.
+        if (move.Epoch < partition.Epoch.Value || !_ending.Add(move.Number))
+        {
+            return;
+        }
+
+        leadership.Propose([move], isCommitted =>
+        {
+            _ending.Remove(move.Number);
+            if (isCommitted && leadership.Committed.Topic(move.TopicId) is { } topic)
+            {
+                leadership.Log.Debug("{0}-{1}: {2}, done in epoch {3}", topic.Name, move.Partition, Text(under.From, under.To), move.Epoch);
+                _finished++;
+                // Refill early: reassignments that start in one wave contend at every step, above all for the disk.
+                if (_finished >= Math.Min(leadership.Settings.Cluster.MovesMax, leadership.Settings.Cluster.MovesPerNodeMax) / 8)
+                {
+                    Plan();
+                }
+            }
+        });
+    }
+
+    /// <summary>Rebuilds the node's replica as a new Raft member that replaces the lost one.</summary>
+    public void OnLost(ReportReplicaLost lost) => _lostReplicas.Add(lost);
+
+    public void OnTick()
+    {
+        RebuildLostReplicas();
+        CheckReassignments();
+        if (leadership.Now >= _nextPlan)
+        {
+            Plan();
+        }
+    }
+
+    public void Abandon()
+    {
+        _started.Clear();
+        _ending.Clear();
+        _failedUntil.Clear();
+        _offlineSince.Clear();
+        _loggedLost.Clear();
+        _nodesSeen = "";
+    }
+
+    /// <summary>One record for all of them: a node that has lost its disk reports thousands.</summary>
+    private void RebuildLostReplicas()
+    {
+        var number = leadership.Tip.MoveNumbersEnd;
+        StartedMove[] moves = [.. _lostReplicas
+            .Where(lost => Find(lost.TopicId, lost.Partition) is { Move: null, Replicas: { Length: > 1 } replicas }
+                && replicas.Contains(new NodeId(lost.Node)))
+            .DistinctBy(lost => (lost.TopicId, lost.Partition))
+            .Select(lost => new StartedMove(lost.TopicId, lost.Partition, number++, lost.Node, lost.Node))];
+        _lostReplicas.Clear();
+        foreach (var move in moves)
+        {
+            var topic = leadership.Tip.Image.Topic(move.TopicId)!.Name;
+            leadership.Log.Warning("Node {0} lost its replica of {1}-{2}; rebuilding it", move.To, topic, move.Partition);
+        }
+
+        if (moves.Length > 0)
+        {
+            leadership.Propose([new MovesStarted(moves)]);
+        }
+    }
+
+    private MoveRefusal? Take(PartitionTarget target, Func<ImmutableArray<NodeId>, string?> wrongReplicas, List<PlacedPartition> placed)
+    {
+        var name = target.Partition;
+        if (leadership.Tip.Image.Topic(name.Topic) is not { } topic || topic.Partition(name.Partition) is not { } partition)
+        {
+            return new MoveRefusal(ControllerError.UnknownPartition, $"There is no partition {name}.");
+        }
+
+        if (target.Replicas.IsEmpty)
+        {
+            if (partition is { Move: null, Placed: null })
+            {
+                return new MoveRefusal(ControllerError.NoMoveUnderWay, $"{name} has no reassignment in progress and no manual placement.");
+            }
+
+            if (partition.Move is { } move)
+            {
+                Cancel(topic.Id, partition.Number, move, "an operator requested it");
+            }
+
+            placed.Add(new PlacedPartition(topic.Id, partition.Number, -1));
+            return null;
+        }
+
+        if ((IsCountOnly(target.Replicas) ? ReplicaCountProblem(target.Replicas.Length) : wrongReplicas(target.Replicas)) is { } wrong)
+        {
+            return new MoveRefusal(ControllerError.InvalidAssignment, $"{name}: {wrong}");
+        }
+
+        var replicas = WherePlaced(partition, target.Replicas);
+        if (partition.Move is { } other && !IsPartOf(other, replicas))
+        {
+            Cancel(topic.Id, partition.Number, other, $"it was reassigned to nodes [{string.Join(", ", replicas)}] instead");
+        }
+
+        _failedUntil.Remove(name);
+        placed.Add(new PlacedPartition(topic.Id, partition.Number, replicas[0].Value, [.. replicas.Select(node => node.Value)]));
+        return null;
+    }
+
+    /// <summary>When the replica count of a manually placed partition changes, its first replicas keep their nodes.</summary>
+    private ImmutableArray<NodeId> WherePlaced(PartitionImage partition, ImmutableArray<NodeId> wanted)
+    {
+        if (!IsCountOnly(wanted) || partition.Placed is not { } placed || IsCountOnly([.. placed]))
+        {
+            return wanted;
+        }
+
+        // Rotate the other nodes, so that the partitions of a topic do not all get the same one.
+        var nodes = leadership.Tip.Image.Nodes;
+        var others = nodes.Values.Where(node => node.Status == NodeStatus.Online && !placed.Contains(node.Id)).Select(node => node.Id)
+            .OrderBy(node => (node.Value + partition.Number) % nodes.Count).ThenBy(node => node.Value);
+        ImmutableArray<NodeId> named = [.. placed.Concat(others).Take(wanted.Length)];
+        return named.Length == wanted.Length ? named : wanted;
+    }
+
+    /// <summary>Whether the target gives only a replica count and no nodes.</summary>
+    private static bool IsCountOnly(ImmutableArray<NodeId> replicas) => replicas.All(node => node == NodeId.None);
+
+    private string? ReplicaCountProblem(int replicas) => leadership.Tip.Image.PlaceableNodes is var nodes && replicas > nodes
+        ? $"{replicas} replicas are more than there are nodes that can take one, {nodes}."
+        : null;
+
+    private static bool IsPartOf(PartitionMove move, ImmutableArray<NodeId> wanted) =>
+        !IsCountOnly(wanted) && (move.To == NodeId.None || wanted.Contains(move.To)) && !wanted.Contains(move.From);
+
+    /// <summary>Starts the next reassignments, up to the concurrency limits.</summary>
+    private void Plan()
+    {
+        _finished = 0;
+        _nextPlan = leadership.Now + PlanInterval;
+        var image = leadership.Tip.Image;
+        var settings = leadership.Settings.Cluster;
+        var isSteady = IsSteady(image);
+        var inputs = new PlanInputs(
+            image.Topics, image.Nodes, isSteady, _offlineSince.Keys.Count(IsPresumedLost), _failedUntil.Keys.Count(IsFailed));
+        if (inputs == _settled)
+        {
+            return;
+        }
+
+        _settled = inputs;
+        var planner = new ReplicaPlanner(image, settings, node => MustLeave(image, node), IsFailed, leadership.Settings.DefaultReplicas.In(image), isSteady);
+        var planned = planner.Plan();
+        if (planned.Count == 0 && !planner.HasTooFew && (isSteady || image.Nodes.Values.Any(node => node is { IsDrained: true, IsOnline: true })))
+        {
+            planned.AddRange(Balancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax).Where(move => !IsFailed(move.Partition)));
+            if (planned.Count == 0 && isSteady)
+            {
+                planned.AddRange(ReplicaBalancer.Plan(image, settings.MovesMax, settings.MovesPerNodeMax).Where(move => !IsFailed(move.Partition)));
+                if (planned.Count == 0)
+                {
+                    BalanceLeaders(image);
+                }
+            }
+        }
+
+        if (planned.Count == 0)
+        {
+            return;
+        }
+
+        _settled = null;
+        var number = leadership.Tip.MoveNumbersEnd;
+        var moves = planned.Select(move => new StartedMove(
+            image.Topics[move.Partition.Topic].Id, move.Partition.Partition, number++, move.From.Value, move.To.Value)).ToArray();
+        leadership.Log.Info("Reassigning {0} partitions: {1}", moves.Length, Summary(planned));
+        leadership.Propose([new MovesStarted(moves), .. PendingReplicaCounts(image, planned)]);
+    }
+
+    private void BalanceLeaders(ClusterImage image)
+    {
+        var changes = LeaderBalancer.Plan(image, leadership.Settings.Cluster.MovesPerNodeMax);
+        if (changes.Count == 0)
+        {
+            return;
+        }
+
+        _settled = null;
+        var summary = string.Join(", ", changes.Select(change => $"{change.Partition} by {change.Replicas[0]}"));
+        leadership.Log.Info("Rebalancing leadership of {0} to less loaded nodes: {1}", Words.Count(changes.Count, "partition"), summary);
+        leadership.Propose([Placed(change => [.. change.Replicas.Select(node => node.Value)]), Placed(_ => null)]);    // reorder the replicas, then clear the placement
+
+        PartitionsPlaced Placed(Func<(TopicPartition Partition, ImmutableArray<NodeId> Replicas), int[]?> nodes) =>
+            new([.. changes.Select(change => new PlacedPartition(image.Topics[change.Partition.Topic].Id, change.Partition.Partition, -1, nodes(change)))]);
+    }
+
+    /// <summary>Records the replica count of partitions that shrink because no node can replace a decommissioned one, so that they grow back later.</summary>
+    private static IEnumerable<IMetadataEvent> PendingReplicaCounts(ClusterImage image, List<Balancer.PlannedReassignment> planned)
+    {
+        PlacedPartition[] awaited = [.. planned
+            .Where(move => move.To == NodeId.None && image.Nodes.GetValueOrDefault(move.From)?.IsGivenUp == true && image.Partition(move.Partition)!.Placed is null)
+            .Select(move => new PlacedPartition(
+                image.Topics[move.Partition.Topic].Id, move.Partition.Partition, -1, [.. image.Partition(move.Partition)!.Replicas.Select(_ => NodeId.None.Value)]))];
+        return awaited.Length == 0 ? [] : [new PartitionsPlaced(awaited)];
+    }
+
+    /// <summary>Whether the node is drained, decommissioned or presumed lost. A node that only restarts keeps its replicas.</summary>
+    private bool MustLeave(ClusterImage image, NodeId node) =>
+        image.Nodes[node] is { IsDrained: true } or { IsGivenUp: true } || IsPresumedLost(node);
+
+    private bool IsPresumedLost(NodeId node) => _offlineSince.TryGetValue(node, out var since) && leadership.Now - since >= leadership.Settings.Cluster.ReplaceDelay;
+
+    /// <summary>Rebalancing waits until all nodes are online and none has changed its status for a while, because a restarting node returns soon.</summary>
+    private bool IsSteady(ClusterImage image)
+    {
+        var nodes = string.Join(' ', image.Nodes.Values.OrderBy(node => node.Id.Value).Select(node => $"{node.Id}{node.Status}"));
+        if (nodes != _nodesSeen)
+        {
+            (_nodesSeen, _steadySince) = (nodes, leadership.Now);
+        }
+
+        return leadership.Now - _steadySince >= leadership.Settings.Cluster.BalanceDelay && image.Nodes.Values.All(node => node.Status != NodeStatus.Offline);
+    }
+
+    private void CheckReassignments()
+    {
+        var image = leadership.Tip.Image;
+        CheckNodes(image);
+        if (_scannedTopics != image.Topics)
+        {
+            _scannedTopics = image.Topics;
+            _inProgress = [.. image.Topics.Values.SelectMany(
+                topic => topic.Partitions.Where(partition => partition.Move is not null),
+                (topic, partition) => (topic.Id, partition.Number, partition.Move!))];
+        }
+
+        var (present, timeout) = (new HashSet<long>(), leadership.Settings.Cluster.MoveTimeout);
+        foreach (var (topicId, partition, move) in _inProgress)
+        {
+            present.Add(move.Number);
+            _started.TryAdd(move.Number, leadership.Now);
+            if (move.To != NodeId.None && !image.IsOnline(move.To))
+            {
+                Cancel(topicId, partition, move, $"node {move.To} is offline");
+            }
+            else if (leadership.Now - _started[move.Number] > timeout)
+            {
+                Cancel(topicId, partition, move, $"it took longer than {timeout} (broker.cluster.reassignment-timeout)");
+            }
+        }
+
+        foreach (var ended in _started.Keys.Where(number => !present.Contains(number)).ToArray())
+        {
+            _started.Remove(ended);
+        }
+    }
+
+    private void CheckNodes(ClusterImage image)
+    {
+        foreach (var node in image.Nodes.Values)
+        {
+            if (node.IsOnline)
+            {
+                _offlineSince.Remove(node.Id);
+            }
+            else if (!_offlineSince.TryAdd(node.Id, leadership.Now) && IsPresumedLost(node.Id) && _loggedLost.Add(node.Id) && !node.IsGivenUp)
+            {
+                LogLostNode(image, node.Id);
+            }
+        }
+
+        _loggedLost.IntersectWith(_offlineSince.Keys);
+    }
+
+    /// <summary>Logs that the node's replicas are being reassigned, and which partitions need an operator's decision.</summary>
+    private void LogLostNode(ClusterImage image, NodeId node)
+    {
+        Loss[] waiting = [.. UncleanElectionPlan.Of(image, other => !image.IsOnline(other)).Where(loss => image.Partition(loss.Partition)!.IsWith(node))];
+        leadership.Log.Warning(
+            "Node {0} has been offline for {1} (broker.cluster.replace-delay): reassigning its replicas{2}", node, leadership.Settings.Cluster.ReplaceDelay, waiting.Length == 0 ? ""
+            : $" of partitions that have a majority without it. {Words.Count(waiting.Length, "partition")} cannot form a majority without "
+                + $"it ({UncleanElectionPlan.Names(waiting)}): start it again. If it does not come back, "
+                + $"`actorbroker cluster decommission {node}` says what is lost, and with --accept-loss recovers them");
+    }
+
+    private void Cancel(Guid topicId, int partition, PartitionMove move, string reason)
+    {
+        if (move.To == NodeId.None || !_ending.Add(move.Number))
+        {
+            return;    // a removal cannot be cancelled
+        }
+
+        var topic = leadership.Tip.Image.Topic(topicId)!;
+        var name = new TopicPartition(topic.Name, partition);
+        leadership.Log.Warning("{0}: its reassignment ({1}) is aborted: {2}", name, Text(move.From, move.To), reason);
+        leadership.Settings.Events?.Add(MetadataHistory.Cancelled(name, topic.Partitions[partition], move, reason));
+        _failedUntil[name] = leadership.Now + leadership.Settings.Cluster.MoveRetryDelay;
+        leadership.Propose([new MoveCancelled(topicId, partition, move.Number, MustWithdraw: true)], _ => _ending.Remove(move.Number));
+    }
+
+    private bool IsFailed(TopicPartition partition)
+    {
+        if (!_failedUntil.TryGetValue(partition, out var until))
+        {
+            return false;
+        }
+
+        if (leadership.Now < until)
+        {
+            return true;
+        }
+
+        _failedUntil.Remove(partition);
+        return false;
+    }
+
+    private PartitionImage? Find(Guid topicId, int partition) =>
+        leadership.Tip.Image.Topic(topicId)?.Partition(partition);
+
+    private static string Summary(List<Balancer.PlannedReassignment> moves) => string.Join(", ", moves
+        .GroupBy(move => (move.From, move.To))
+        .Select(group => $"{(group.Count() == 1 ? group.First().Partition : group.Count())} {Text(group.Key.From, group.Key.To)}"));
+
+    private static string Text(NodeId from, NodeId to) =>
+        from == NodeId.None ? $"also to node {to}" : to == NodeId.None ? $"no longer on node {from}" : $"from node {from} to {to}";
+
+    /// <summary>The dictionaries compare by reference.</summary>
+    private readonly record struct PlanInputs(
+        ImmutableDictionary<string, TopicImage> Topics, ImmutableDictionary<NodeId, NodeImage> Nodes, bool IsSteady, int LostNodes,
+        int PartitionsInBackoff);
+}

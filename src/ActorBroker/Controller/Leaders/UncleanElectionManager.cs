@@ -1,0 +1,146 @@
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Topics;
+using Akka.Event;
+
+namespace ActorBroker.Controller.Leaders;
+
+/// <summary>Executes unclean leader elections and decommissions on the metadata leader. No other component of a running cluster discards replicas.</summary>
+internal sealed class UncleanElectionManager(IMetadataLeader leadership)
+{
+    /// <summary>Elects the best reachable replica of each partition that has lost its majority.</summary>
+    public void Elect(ElectRemaining command, CommandSender sender)
+    {
+        if (UpgradeProblem() is { } reason)
+        {
+            leadership.Reply(sender, new ControllerRefused(command.Id, ControllerError.NotAvailable, reason));
+            return;
+        }
+
+        var image = leadership.Tip.Image;
+        List<Loss> losses = [];
+        MoveRefusal?[] refusals = [.. command.Partitions.Select(name => Take(image, name, losses))];
+        var reply = new MovesPlanned(command.Id, [.. refusals]);
+        if (losses.Count == 0)
+        {
+            leadership.Reply(sender, reply);
+            return;
+        }
+
+        leadership.Log.Warning("Dropping unreachable replicas at an operator's request: {0}", UncleanElectionPlan.TextOf(losses));
+        leadership.Propose([new ReplicasGivenUp([.. losses.Select(loss => loss.Remaining)])], reply, isCommitted => leadership.Reply(sender, isCommitted
+            ? reply
+            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the partitions have leaders.")));
+    }
+
+    /// <summary>Decommissions an offline node: its replicas are reassigned, and then it is removed.</summary>
+    public void Remove(RemoveNode command, CommandSender sender)
+    {
+        var image = leadership.Tip.Image;
+        if (!image.Nodes.TryGetValue(command.Node, out var node))
+        {
+            Refuse(ControllerError.UnknownNode, $"There is no node {command.Node}. A drained node is removed automatically when it stops.");
+            return;
+        }
+
+        if (node.IsOnline)
+        {
+            Refuse(ControllerError.NodeIsOnline, $"Node {node.Id} is online: drain it, and stop it. If it holds nothing by then it is removed automatically; otherwise remove it then.");
+            return;
+        }
+
+        if (UpgradeProblem() is { } reason)
+        {
+            Refuse(ControllerError.NotAvailable, reason);
+            return;
+        }
+
+        var losses = UncleanElectionPlan.Of(image, other => other == node.Id || image.Nodes.GetValueOrDefault(other) is null or { IsGivenUp: true });
+        if (losses.Any(loss => loss.Partition.Topic != TopicNames.ClusterEvents) && !command.MayLoseData)    // losing only the event history needs no consent
+        {
+            Refuse(ControllerError.DataWouldBeLost, $"Without node {node.Id}, {UncleanElectionPlan.TextOf(losses)}. Start it again, or accept that (--accept-loss).");
+            return;
+        }
+
+        leadership.Log.Warning("Node {0} is removed{1}", node.Id, losses.Count == 0 ? "" : $", and its data discarded: {UncleanElectionPlan.TextOf(losses)}");
+        List<IMetadataEvent> events = [new NodeStatusChanged(node.Id.Value, IsAlive: false, node.IsDrained, node.IsLeaving, IsGivenUp: true)];
+        if (losses.Count > 0)
+        {
+            events.Add(new ReplicasGivenUp([.. losses.Select(loss => loss.Remaining)]));
+        }
+
+        var reply = new NodeChanged(command.Id, node.Id, NodeStatus.Offline, losses.Count == 0 ? null : UncleanElectionPlan.TextOf(losses));
+        leadership.Propose(events, reply, isCommitted => leadership.Reply(sender, isCommitted
+            ? reply
+            : new ControllerRefused(command.Id, ControllerError.NotAvailable, "The metadata leader has changed; check whether the node is still there.")));
+
+        void Refuse(ControllerError error, string message) => leadership.Reply(sender, new ControllerRefused(command.Id, error, message));
+    }
+
+    /// <summary>Removes decommissioned nodes that hold no replicas.</summary>
+    public void OnTick()
+    {
+        var image = leadership.Tip.Image;
+        ContinueEventHistory(image);
+        foreach (var node in image.Nodes.Values)
+        {
+            if (node.IsGivenUp && !image.Topics.Values.Any(topic => topic.Partitions.Any(partition => partition.IsWith(node.Id))))
+            {
+                leadership.Log.Info("Node {0} was removed: it held no replicas", node.Id);
+                leadership.Propose([new NodeRemoved(node.Id.Value)]);
+                return;    // one node per tick
+            }
+        }
+    }
+
+    /// <summary>The event history does not wait for the operator, because it has to record the loss.</summary>
+    private void ContinueEventHistory(ClusterImage image)
+    {
+        if (image.Topic(TopicNames.ClusterEvents) is { Partitions: [{ MayHaveLostRecords: true } partition, ..] } topic
+            && UncleanElectionPlan.OfEmptied(image, topic, partition, out _) is { } loss)
+        {
+            leadership.Log.Warning("The event history may have lost records with its replicas, and continues on node {0}", loss.Remaining.Node);
+            leadership.Propose([new ReplicasGivenUp([loss.Remaining])]);
+        }
+    }
+
+    private static MoveRefusal? Take(ClusterImage image, TopicPartition name, List<Loss> losses)
+    {
+        if (image.Topic(name.Topic) is not { } topic || topic.Partition(name.Partition) is not { } partition)
+        {
+            return new MoveRefusal(ControllerError.UnknownPartition, $"There is no partition {name}.");
+        }
+
+        if (partition.HasEmptiedMajority && image.LeaderOf(partition) == NodeId.None)
+        {
+            if (UncleanElectionPlan.OfEmptied(image, topic, partition, out var absent) is not { } accepted)
+            {
+                return new MoveRefusal(
+                    ControllerError.NoReplicaLeft, $"node {absent} has its most complete replica, and is offline: start or decommission it");
+            }
+
+            losses.Add(accepted);
+            return null;
+        }
+
+        if (UncleanElectionPlan.Of(image, topic, partition, node => !image.IsOnline(node)) is not { } loss)
+        {
+            return partition.IsLeaderless
+                ? new MoveRefusal(ControllerError.NoReplicaLeft, "the nodes of most of its replicas are online, but have lost its data. Stop those that came back empty, and try again")
+                : new MoveRefusal(ControllerError.LeaderIsThere, "most of its replicas are online, and have a leader or elect one by themselves");
+        }
+
+        if (loss.RestartsEmpty)
+        {
+            return new MoveRefusal(ControllerError.NoReplicaLeft, $"none of its replicas, on nodes {string.Join(", ", partition.Replicas)}, can be reached");
+        }
+
+        losses.Add(loss);
+        return null;
+    }
+
+    /// <summary>Nodes of an older version would not understand what is written to the metadata log.</summary>
+    private string? UpgradeProblem() => leadership.Peers.FindOlderNode(leadership.Tip.Image, leadership.Settings.Node.Id, MetadataState.GivenUpSince) is { } node
+        ? $"Node {node} runs an older version of the broker, or has not connected yet: upgrade all nodes first, and try again."
+        : null;
+}

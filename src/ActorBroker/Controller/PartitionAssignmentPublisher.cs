@@ -1,0 +1,129 @@
+using System.Collections.Immutable;
+using ActorBroker.Cluster;
+using ActorBroker.Messages;
+using ActorBroker.Partitions;
+using Akka.Actor;
+
+namespace ActorBroker.Controller;
+
+/// <summary>Applies each image to this node's partitions, and holds replies back until it has taken effect.</summary>
+/// <remarks>Owner: the controller. Begins when the image is up to date: an old one would bring deleted partitions back.</remarks>
+internal sealed class PartitionAssignmentPublisher(IActorRef partitions, IActorRef self)
+{
+    private ImmutableHashSet<NodeId> _drained = [];
+    private readonly Dictionary<Guid, List<(IActorRef Client, IReply Reply)>> _dropping = [];
+    private readonly SharedSettings _shared = new();
+
+    public bool HasBegun { get; private set; }
+
+    public void Begin(ClusterImage image)
+    {
+        HasBegun = true;
+        PublishDrainedNodes(image);
+        partitions.Tell(new SweepFolders(image), self);
+        foreach (var topic in image.Topics.Values)
+        {
+            partitions.Tell(new HostPartitions(_shared.In(image, topic)), self);
+        }
+
+        partitions.Tell(new HostedAtStart(), self);
+    }
+
+    /// <summary>Continues where a failed controller left off.</summary>
+    public void Resume() => HasBegun = true;
+
+    /// <param name="events">The events that produced the image; null after a snapshot.</param>
+    public void Applied(ClusterImage before, ClusterImage after, IReadOnlyList<IMetadataEvent>? events)
+    {
+        if (!HasBegun)
+        {
+            return;
+        }
+
+        if (events is null || events.Any(change => change is NodeStatusChanged or NodeRemoved))
+        {
+            PublishDrainedNodes(after);
+        }
+
+        var isDeleted = events is null || events.Any(change => change is TopicDeleted);
+        foreach (var gone in isDeleted ? before.Topics.Values.Where(topic => after.Topic(topic.Id) is null) : [])
+        {
+            _dropping.TryAdd(gone.Id, []);
+            _shared.Forget(gone.Id);
+            partitions.Tell(new DropTopic(gone), self);
+        }
+
+        foreach (var topicId in events is null ? after.TopicsById.Keys : Changed(before, after, events))
+        {
+            if (after.Topic(topicId) is { } topic)
+            {
+                partitions.Tell(new HostPartitions(_shared.In(after, topic)), self);
+            }
+        }
+    }
+
+    public void Dropped(Guid topicId)
+    {
+        if (_dropping.Remove(topicId, out var waiting))
+        {
+            foreach (var (client, reply) in waiting)
+            {
+                client.Tell(reply, self);
+            }
+        }
+    }
+
+    /// <summary>Delivers a reply once it is true on this node: new settings are in force, deleted data is gone.</summary>
+    public void Deliver(ClusterImage image, IActorRef client, IReply reply)
+    {
+        if (reply is TopicGone gone && _dropping.TryGetValue(gone.TopicId, out var waiting))
+        {
+            waiting.Add((client, reply));
+        }
+        else if (reply is TopicReady ready && image.Topic(ready.Topic.Id) is { } topic)
+        {
+            partitions.Tell(new HostPartitions(_shared.In(image, topic), new ReplyToClient(client, reply)), self);
+        }
+        else
+        {
+            client.Tell(reply, self);
+        }
+    }
+
+    private void PublishDrainedNodes(ClusterImage image)
+    {
+        var drained = image.Nodes.Values.Where(node => node.IsDrained).Select(node => node.Id).ToImmutableHashSet();
+        if (!drained.SetEquals(_drained))
+        {
+            _drained = drained;
+            partitions.Tell(new NodesDrained(drained), self);
+        }
+    }
+
+    /// <summary>Leaders and ISRs concern a replica only while its partition has emptied replicas.</summary>
+    private static IEnumerable<Guid> Changed(ClusterImage before, ClusterImage after, IReadOnlyList<IMetadataEvent> events) => events
+        .SelectMany(change => change switch
+        {
+            TopicCreated created => [created.TopicId],
+            PartitionsAdded added => IdOf(after, added.Name),
+            TopicConfigured { Name: "" } => after.TopicsById.Keys,
+            TopicConfigured configured => IdOf(after, configured.Name),
+            ReplicasGivenUp given => given.Partitions.Select(remaining => remaining.TopicId),
+            PartitionsPlaced placed => placed.Partitions.Select(partition => partition.TopicId),    // a new order changes the preferred leader
+            MovesStarted started => started.Moves.Select(move => move.TopicId),
+            MoveFinished finished => [finished.TopicId],
+            MoveCancelled cancelled => [cancelled.TopicId],
+            ReplicasEmptied emptied => emptied.Replicas.Select(replica => replica.TopicId),
+            LeadersElected elected => elected.Topics
+                .Where(led => led.Partitions.Any(number => HasEmptied(before, led.TopicId, number))).Select(led => led.TopicId),
+            InSyncChanged changed => changed.Partitions
+                .Where(each => HasEmptied(before, each.TopicId, each.Partition)).Select(each => each.TopicId),
+            _ => Array.Empty<Guid>(),
+        })
+        .Distinct();
+
+    private static bool HasEmptied(ClusterImage image, Guid topicId, int number) =>
+        image.Topic(topicId)?.Partition(number) is { Emptied.IsEmpty: false };
+
+    private static IEnumerable<Guid> IdOf(ClusterImage image, string name) => image.Topic(name) is { } topic ? [topic.Id] : [];
+}

@@ -1,0 +1,207 @@
+using ActorBroker.Cluster;
+using ActorBroker.Gateway;
+using ActorBroker.Groups;
+using ActorBroker.Limits;
+using ActorBroker.Log;
+using ActorBroker.Log.Files;
+using ActorBroker.Messages;
+using ActorBroker.Observability;
+using ActorBroker.Partitions;
+using ActorBroker.Sessions;
+using Akka.Actor;
+
+namespace ActorBroker;
+
+/// <summary>Reads a node's metrics from its published state.</summary>
+/// <param name="remote">Supplies the end offsets of partitions on other nodes, if available.</param>
+internal sealed class NodeMetricsSource(
+    NodeServices node, PublishedImage published, PartitionDirectory directory, CommittedOffsetCache positions, (RemoteEnds Ends, IActorRef Actor)? remote) : INodeMetricsSource
+{
+    private Counted? _counted;
+
+    public IEnumerable<(string Topic, TopicTraffic Traffic)> Traffic
+    {
+        get
+        {
+            foreach (var topic in published.Current.Topics.Values)
+            {
+                if (directory.Traffic.Find(topic.Id) is { } traffic)
+                {
+                    yield return (topic.Name, traffic);
+                }
+            }
+        }
+    }
+
+    public IEnumerable<(string Topic, long Bytes)> Sizes => directory.Routes
+        .GroupBy(route => route.Key.Topic, (topic, routes) => (topic, routes.Sum(route => route.Value.Metrics?.Bytes ?? 0)));
+
+    public IEnumerable<(TopicPartition Partition, PartitionMetrics Figures)> Led
+    {
+        get
+        {
+            foreach (var (partition, route) in directory.Routes)
+            {
+                if (IsLed(route) && route.Metrics is { } metrics)
+                {
+                    yield return (partition, metrics);
+                }
+            }
+        }
+    }
+
+    /// <summary>Not cached with <see cref="Partitions"/>, because passivation leaves the routes unchanged.</summary>
+    public int PassivatedPartitions => directory.Routes.Count(static route => route.Value.Actor is PartitionRef { IsPassivated: true });
+
+    /// <summary>Cached until the routes or the image change, because several instruments read it.</summary>
+    public PartitionCounts Partitions
+    {
+        get
+        {
+            var (routes, image, counted) = (directory.Routes, published.Current, Volatile.Read(ref _counted));
+            if (counted is null || counted.Routes != routes || counted.Image != image)
+            {
+                counted = new Counted(routes, image, Count(routes, image));
+                Volatile.Write(ref _counted, counted);
+            }
+
+            return counted.Counts with { Elections = directory.Elections };
+        }
+    }
+
+    public ClusterCounts? Cluster
+    {
+        get
+        {
+            if (published.Leader != node.Node)
+            {
+                return null;
+            }
+
+            var image = published.Current;
+            var online = image.Nodes.Values.Count(each => each.IsOnline);
+            var leaderless = image.Topics.Values.Sum(topic => topic.Partitions.Count(each => image.LeaderOf(each) == NodeId.None));
+            return new ClusterCounts(online, image.Nodes.Count - online, leaderless);
+        }
+    }
+
+    public IEnumerable<GroupOffsetReading> Positions
+    {
+        get
+        {
+            // After a restart, a group without consumers is not loaded, although its lag grows. Load all groups for the next scrape.
+            node.Groups.Tell(new CoordinateAll(), ActorRefs.NoSender);
+            return Committed.Select(each => new GroupOffsetReading(each.Group, each.Partition, each.Offset.Offset.Value));
+        }
+    }
+
+    public IEnumerable<GroupOffsetReading> Lags => LagsOf(Committed);
+
+    public IEnumerable<GroupOffsetReading> ShareLags => LagsOf(positions.OfShareGroups(published.Current));
+
+    public IEnumerable<KeyValuePair<(string Group, TopicPartition Partition), ShareCounters>> Shares => positions.ShareCounters;
+
+    public IEnumerable<(string Pool, SharedLimit Limit, long Max)> Memory =>
+    [
+        ("requests", node.Limits.Requests, node.Limits.Requests.Max),
+        ("replies", node.Limits.Replies, node.Limits.Replies.Max),
+        ("peers", node.Limits.Peers, node.Settings.InFlightBytesTotalMax),
+    ];
+
+    public int Connections => node.Limits.Connections;
+
+    public TimeSpan Paused => node.Limits.Paused;
+
+    public (long Total, long Usable)? Disk
+    {
+        get
+        {
+            try
+            {
+                return node.Storage.Files.MeasureDisk(node.Storage.DataFolder);
+            }
+            catch (LogIOException)
+            {
+                return null;    // omit the metric; partitions report the error when they write
+            }
+        }
+    }
+
+    public bool IsDiskFull => node.Storage.Space.Shortage is not null;
+
+    public ObjectStoreReadings ObjectStore => node.Storage.Bucket.Readings();
+
+    public ClockReadings Clock => Storage.ClusterClock.ReadingsOf(node.Clock);
+
+    public int? OpenFiles => (node.Storage.Files as DiskFiles)?.OpenFileCount;
+
+    private IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> Committed
+    {
+        get
+        {
+            var image = published.Current;
+            return positions.All.Where(each => each.Offset.BelongsTo(image.Topic(each.Partition.Topic)));
+        }
+    }
+
+    private IEnumerable<GroupOffsetReading> LagsOf(IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> offsets)
+    {
+        foreach (var (group, partition, offset) in offsets)
+        {
+            if ((EndOf(partition, offset.TopicId) ?? remote?.Ends.Find(offset.TopicId, partition.Partition)) is { } end)
+            {
+                yield return new GroupOffsetReading(group, partition, Math.Max(0, end - offset.Offset.Value));
+            }
+        }
+
+        // For the next reading, of both types of group: ends that are not asked for are forgotten.
+        Dictionary<(Guid TopicId, int Partition), TopicPartition> elsewhere = [];
+        foreach (var (_, partition, offset) in Committed.Concat(positions.OfShareGroups(published.Current)))
+        {
+            if (EndOf(partition, offset.TopicId) is null)
+            {
+                elsewhere[(offset.TopicId, partition.Partition)] = partition;
+            }
+        }
+
+        remote?.Actor.Tell(new FindEnds(elsewhere), ActorRefs.NoSender);
+    }
+
+    /// <summary>Null: no replica is here.</summary>
+    private long? EndOf(TopicPartition partition, Guid topicId) =>
+        directory.Find(partition) is { Metrics: { } metrics } route && route.TopicId == topicId ? metrics.HighWatermark : null;
+
+    private static bool IsLed(PartitionRoute route) => route is { Role: PartitionRole.Leader, Fenced: null };
+
+    private static PartitionCounts Count(IReadOnlyDictionary<TopicPartition, PartitionRoute> routes, ClusterImage image)
+    {
+        var counts = default(PartitionCounts);
+        foreach (var (name, route) in routes)
+        {
+            if (route.Fenced is not null)
+            {
+                counts = counts with { Fenced = counts.Fenced + 1 };
+            }
+            else if (!IsLed(route))
+            {
+                counts = counts with { Followed = counts.Followed + 1 };
+            }
+            else
+            {
+                var partition = image.Topic(route.TopicId)?.Partition(name.Partition);
+                var missing = partition is { Replicas.Length: > 1 } ? partition.Replicas.Count(replica => !image.IsInSync(partition, replica)) : 0;
+                var inSync = (partition?.Replicas.Length ?? 1) - missing;
+                counts = counts with
+                {
+                    Led = counts.Led + 1,
+                    UnderReplicated = counts.UnderReplicated + (missing > 0 ? 1 : 0),
+                    UnderMinInSync = counts.UnderMinInSync + (missing > 0 && inSync < route.Settings.InSyncMin ? 1 : 0),
+                };
+            }
+        }
+
+        return counts;
+    }
+
+    private sealed record Counted(IReadOnlyDictionary<TopicPartition, PartitionRoute> Routes, ClusterImage Image, PartitionCounts Counts);
+}

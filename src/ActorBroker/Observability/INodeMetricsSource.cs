@@ -1,0 +1,68 @@
+using ActorBroker.Limits;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Observability;
+
+/// <summary>The values that <see cref="BrokerMeter"/> reports. Read from any thread on each scrape, without waiting for an actor.</summary>
+internal interface INodeMetricsSource : IShareReadings
+{
+    /// <summary>Topics with partitions that this node holds, or has held.</summary>
+    IEnumerable<(string Topic, TopicTraffic Traffic)> Traffic { get; }
+
+    /// <summary>Bytes of the log segments that this node holds of each topic.</summary>
+    IEnumerable<(string Topic, long Bytes)> Sizes { get; }
+
+    /// <summary>The partitions that this node leads.</summary>
+    IEnumerable<(TopicPartition Partition, PartitionMetrics Figures)> Led { get; }
+
+    /// <summary>The partitions that this node holds.</summary>
+    PartitionCounts Partitions { get; }
+
+    /// <summary>How many of them are passivated.</summary>
+    int PassivatedPartitions { get; }
+
+    /// <summary>The cluster as this node sees it while it leads the metadata; null: another node does.</summary>
+    ClusterCounts? Cluster { get; }
+
+    /// <summary>The committed offsets of the groups that this node coordinates.</summary>
+    IEnumerable<GroupOffsetReading> Positions { get; }
+
+    /// <summary>The lag of those groups, including partitions on other nodes.</summary>
+    IEnumerable<GroupOffsetReading> Lags { get; }
+
+    /// <summary>The memory that connections share.</summary>
+    IEnumerable<(string Pool, SharedLimit Limit, long Max)> Memory { get; }
+
+    /// <summary>Open connections, of clients and of other nodes.</summary>
+    int Connections { get; }
+
+    /// <summary>The total time for which quotas have throttled connections.</summary>
+    TimeSpan Paused { get; }
+
+    /// <summary>The size and free space of the data disk, or null if unknown.</summary>
+    (long Total, long Usable)? Disk { get; }
+
+    /// <summary>Producers are refused because that disk is nearly full.</summary>
+    bool IsDiskFull { get; }
+
+    /// <summary>Data files that hold a descriptor; null on a substituted disk.</summary>
+    int? OpenFiles { get; }
+
+    ObjectStoreReadings ObjectStore { get; }
+
+    ClockReadings Clock { get; }
+}
+
+/// <param name="Led">This node leads them.</param>
+/// <param name="Followed">Another node does, if any.</param>
+/// <param name="Fenced">Failed after a storage error: they reject producers or all clients.</param>
+/// <param name="UnderReplicated">Led here, with offline or lagging replicas.</param>
+/// <param name="UnderMinInSync">Led here, with fewer replicas in sync than the topic wants for acks=all.</param>
+/// <param name="Elections">Won by this node since it started.</param>
+internal readonly record struct PartitionCounts(int Led, int Followed, int Fenced, int UnderReplicated, int UnderMinInSync, long Elections);
+
+/// <param name="Offline">Partitions without a leader.</param>
+internal readonly record struct ClusterCounts(int NodesOnline, int NodesOffline, int Offline);
+
+/// <summary>A group's committed offset or lag in one partition.</summary>
+internal readonly record struct GroupOffsetReading(string Group, TopicPartition Partition, long Records);

@@ -1,0 +1,184 @@
+using System.Collections.Immutable;
+using ActorBroker.Messages;
+using ActorBroker.Partitions.Disk;
+using ActorBroker.Partitions.Passivation;
+using ActorBroker.Replication;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions.Hosting;
+
+/// <summary>Drives this node's active replicas that have peers: sends them ticks and peer liveness, and transfers their leadership at shutdown. Quiesced groups get no ticks.</summary>
+/// <remarks>Owner: <see cref="PartitionHostActor"/>.</remarks>
+/// <param name="self">This node.</param>
+/// <param name="watch">The node's <see cref="PeerLivenessActor"/>.</param>
+internal sealed class ActiveReplicaTicker(
+    NodeId self, IReadOnlyDictionary<IActorRef, HostedPartition> active, LogOpenLimiter turns, TimeProvider clock, IActorRef watch,
+    PassivatedReplicaScheduler passivated)
+{
+    /// <summary>Time between two <see cref="ReplicaTick"/>.</summary>
+    public static readonly TimeSpan Tick = RaftTiming.Tick;
+
+    /// <summary>The timeout of the leadership transfers. An election among live nodes takes milliseconds.</summary>
+    private static readonly TimeSpan TransferWithin = TimeSpan.FromSeconds(2);
+
+    /// <summary>The interval at which nodes that no longer share a partition with this one stop being watched.</summary>
+    private const int ForgetAfterTicks = 100;
+
+    /// <summary>Ticks until all nodes know of a session, also busy ones.</summary>
+    private const int FreshTicks = 30;
+
+    private ImmutableHashSet<int> _peers = [];
+    private PeerLiveness _seen = PeerLiveness.Empty;
+    private int _seenAt;
+    private int _ticks;
+    private IActorRef? _client;
+    private long _since;
+
+    /// <summary>See <see cref="PeerLiveness.IsFresh"/>.</summary>
+    public bool IsSessionFresh => _ticks - _seenAt < FreshTicks;
+
+    /// <summary>A partition has lost a replica or was deleted, so a node may no longer need to be watched.</summary>
+    public bool MayHaveFewerPeers { get; set; }
+
+    /// <param name="all">Active and passivated.</param>
+    public void OnTick(IEnumerable<HostedPartition> all)
+    {
+        foreach (var (actor, partition) in active)
+        {
+            if (partition is { IsGroup: true, IsLeaving: false, IsPassivating: false, Assigned.IsLeftAlone: true }
+                && TryBeginReopen(actor, partition))
+            {
+                // An unclean election has dropped the other replicas.
+                (partition.IsGroup, partition.IsLeading) = (false, false);
+                partition.SendAssignment();
+            }
+            else if (partition is { IsGroup: true, IsQuiesced: false } or { HasLostRecords: true })
+            {
+                actor.Tell(ReplicaTick.Instance);
+            }
+            else if (partition is { IsGroup: false, Assigned.IsGroup: true, IsServing: true } && TryBeginReopen(actor, partition))
+            {
+                // Only a replica that leads has stored that it is the only voter, which is the membership that the group grows from.
+                partition.IsGroup = true;
+                OnRecovered(partition);
+                partition.SendAssignment();
+            }
+        }
+
+        if (++_ticks % ForgetAfterTicks == 0 && MayHaveFewerPeers)
+        {
+            MayHaveFewerPeers = false;
+            Watch([.. all.SelectMany(PeersOf).Distinct()]);
+        }
+
+        OnFollowerBegun();
+        if (_client is not null && clock.GetElapsedTime(_since) > TransferWithin)
+        {
+            Respond();
+        }
+    }
+
+    /// <summary>A replica has started, or restarted after a failure.</summary>
+    public void OnRecovered(HostedPartition partition)
+    {
+        partition.IsQuiesced = false;
+        if (partition.IsGroup)
+        {
+            partition.Actor.Tell(_seen with { IsFresh = IsSessionFresh });
+            OnAssigned(partition);
+        }
+    }
+
+    /// <summary>Watches the peers in the partition's new assignment.</summary>
+    public void OnAssigned(HostedPartition partition)
+    {
+        if (!PeersOf(partition).All(_peers.Contains))
+        {
+            Watch(_peers.Union(PeersOf(partition)));
+        }
+    }
+
+    public void OnPeersSeen(PeerLiveness seen)
+    {
+        (_seen, _seenAt) = (seen, _ticks);
+        foreach (var (actor, partition) in active)
+        {
+            if (partition.IsGroup)
+            {
+                actor.Tell(seen);
+            }
+        }
+    }
+
+    /// <summary>A replica has failed while its node keeps running.</summary>
+    public void OnFailed(HostedPartition partition)
+    {
+        partition.IsQuiesced = true;
+        if (partition.IsGroup)
+        {
+            EndSessions();
+        }
+    }
+
+    /// <summary>Makes all quiesced groups with a replica here check their leader.</summary>
+    public void EndSessions() => watch.Tell(new EndSessions());
+
+    public void TransferLeaderships(IActorRef client)
+    {
+        (_client, _since) = (client, clock.GetTimestamp());
+        foreach (var (actor, partition) in active)
+        {
+            if (IsLeader(partition))
+            {
+                actor.Tell(new TransferLeadership());
+            }
+        }
+
+        OnFollowerBegun();
+    }
+
+    public void OnFollowerBegun()
+    {
+        if (_client is not null && passivated.IsIdle && !active.Values.Any(IsLeader))
+        {
+            Respond();
+        }
+    }
+
+    /// <summary>Reopening a log takes a disk turn. Requests wait in the route, which refuses them if the actor stops.</summary>
+    private bool TryBeginReopen(IActorRef actor, HostedPartition partition)
+    {
+        if (!turns.HasRoom || (partition.Route.IsOpen && !partition.Route.TryClose()))
+        {
+            return false;
+        }
+
+        turns.Begin(actor);
+        return true;
+    }
+
+    /// <summary>The other nodes that have a replica of the partition, or are to have one.</summary>
+    private IEnumerable<int> PeersOf(HostedPartition partition)
+    {
+        var (replicas, move) = (partition.Assigned.Replicas, partition.Assigned.Move);
+        var nodes = !partition.IsGroup ? [] : move is null ? replicas : replicas.Add(move.From).Add(move.To);
+        return nodes.Where(node => node != self && node != NodeId.None).Select(node => node.Value);
+    }
+
+    private void Watch(ImmutableHashSet<int> peers)
+    {
+        if (!peers.SetEquals(_peers))
+        {
+            _peers = peers;
+            watch.Tell(new WatchPeers(peers));
+        }
+    }
+
+    private static bool IsLeader(HostedPartition partition) => partition is { IsLeading: true, IsGroup: true };
+
+    private void Respond()
+    {
+        _client.Tell(new LeadershipTransferred());
+        _client = null;
+    }
+}

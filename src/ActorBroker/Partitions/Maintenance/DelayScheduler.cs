@@ -1,0 +1,230 @@
+using ActorBroker.Log;
+using ActorBroker.Partitions.States;
+using ActorBroker.Storage;
+using ActorBroker.Topics;
+using Akka.Actor;
+using Akka.Event;
+
+namespace ActorBroker.Partitions.Maintenance;
+
+/// <summary>Handles a log's delayed records: every replica maintains its index, and the leader releases the due ones.</summary>
+/// <remarks>Owner: the partition's actor, only while the log has delayed records. Each destination has one release in flight, until its control batch is committed, so an unavailable dead-letter topic does not block retries.</remarks>
+/// <param name="context">The owner's.</param>
+internal sealed class DelayScheduler(WaitingRecords waiting, PartitionContext identity, ILoggingAdapter logger, IActorContext context)
+{
+    /// <summary>The longest wait between checks, because the wall clock may be changed.</summary>
+    private const int WaitMaxMs = 1000;
+
+    /// <summary>Before compression. Below the minimum segment size and consumers' default fetch size.</summary>
+    private const int BatchBytesMax = 512 * ByteSizes.KiB;
+
+    /// <summary>When dead letters are resent: after a refusal, and without a response.</summary>
+    private static readonly TimeSpan RefusedPause = TimeSpan.FromSeconds(1), ResponseTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+
+    private readonly TimeProvider _clock = identity.Storage.Clock;
+    private LeaderRequestHandler? _leader;
+    private ICancelable? _timer;
+    private TimeSpan _timerAt;
+    private bool _isTickSent;
+
+    /// <summary>The last release left due records, so the next follows as soon as it is committed. Otherwise records wait for the timer, which batches them.</summary>
+    private bool _isBehind;
+    private Release? _deadLetters;
+    private bool _areDeadLettersWritten;
+    private TimeSpan _sendAt;
+    private TimeSpan? _troubleSince;
+
+    public WaitingRecords Waiting => waiting;
+
+    private TimeSpan Now => _clock.GetElapsedTime(0, _clock.GetTimestamp());
+
+    private long WallMs => ClusterClock.DueMsOf(_clock);
+
+    /// <summary>Runs after every message of the partition's actor, including this class's ticks.</summary>
+    /// <param name="leader">Null: this replica follows.</param>
+    public void After(object message, LeaderRequestHandler? leader, FlushSchedule flushes, TopicSettings topic)
+    {
+        try
+        {
+            OnMessage(message, leader);
+            var isCaughtUp = waiting.CatchUp();
+            if (!isCaughtUp)
+            {
+                TickAtOnce();
+            }
+            else if (leader is not null)
+            {
+                ReleaseDue(leader, topic, isTime: message is DeliveryTick or ApplyRetention);
+            }
+
+            identity.Metrics.Waiting = waiting.Count;
+            AdvanceRetention(leader, flushes, isTime: message is ApplyRetention && isCaughtUp);
+        }
+        catch (LogIOException)
+        {
+            waiting.Distrust();
+            throw;
+        }
+    }
+
+    /// <summary>Cancels the timer.</summary>
+    public void End()
+    {
+        _timer?.Cancel();
+        identity.Metrics.Waiting = 0;
+    }
+
+    private void OnMessage(object message, LeaderRequestHandler? leader)
+    {
+        if (leader != _leader)
+        {
+            (_leader, _deadLetters) = (leader, null);
+            waiting.PutBack(Destination.Partition);
+            waiting.PutBack(Destination.DeadLetters);
+        }
+
+        switch (message)
+        {
+            case DeliveryTick { IsOfTimer: true }:
+                _timer?.Cancel();    // the tick may be from an earlier timer that was cancelled too late
+                _timer = null;
+                break;
+            case DeliveryTick:
+                _isTickSent = false;
+                break;
+            case DeadLettersWritten { Problem: null } written when written.Batch == _deadLetters?.Records:
+                (_areDeadLettersWritten, _troubleSince) = (true, null);
+                break;
+            case DeadLettersWritten refused when refused.Batch == _deadLetters?.Records:
+                _sendAt = Now + RefusedPause;
+                Warn("dead letters", refused.Problem!);
+                break;
+        }
+    }
+
+    private void ReleaseDue(LeaderRequestHandler leader, TopicSettings topic, bool isTime)
+    {
+        byte[]? closing = null;
+        if (!leader.TakesReleases || !waiting.IsReadyIn(leader.Epoch, out closing))
+        {
+            if (closing is not null)
+            {
+                leader.TryRelease(closing, null);
+            }
+
+            TickIn(WaitMaxMs / 10);
+            return;
+        }
+
+        var nowMs = WallMs;
+        var hasWritten = ForwardDeadLetters(leader, topic, nowMs);
+        var isDue = (isTime || _isBehind) && waiting.NextDueMs(Destination.Partition) <= nowMs;
+        var isStuck = isDue && !TryRelease(leader, topic, nowMs);
+        if (hasWritten || (isDue && !isStuck))
+        {
+            // A single replica has committed it already. Records that became due meanwhile wait for the timer, or this would never stop.
+            context.Self.Tell(DrainTick.Instance, ActorRefs.NoSender);
+        }
+
+        if (waiting.Count > 0)
+        {
+            TickIn(isStuck ? WaitMaxMs : (waiting.NextDueMs(Destination.Partition) ?? (nowMs + WaitMaxMs)) - nowMs);
+        }
+    }
+
+    private bool TryRelease(LeaderRequestHandler leader, TopicSettings topic, long nowMs)
+    {
+        var release = waiting.Take(Destination.Partition, nowMs, Math.Min(BatchBytesMax, topic.BatchBytesMax), topic.Compression, topic.LogAppendTime);
+        if (!leader.TryRelease(release.Note, release.Records))
+        {
+            _isBehind = false;
+            waiting.PutBack(Destination.Partition);
+            Warn("records that are due", $"one has {release.Records!.Length} bytes, more than a segment: raise segment.bytes");
+            return false;
+        }
+
+        _isBehind = release.IsMoreDue;
+        identity.Metrics.Traffic.Delivered(release.Count, release.Cancelled);
+        return true;
+    }
+
+    /// <returns>Whether a release's control batch was written.</returns>
+    private bool ForwardDeadLetters(LeaderRequestHandler leader, TopicSettings topic, long nowMs)
+    {
+        if (_deadLetters is null && waiting.NextDueMs(Destination.DeadLetters) <= nowMs)
+        {
+            _deadLetters = waiting.Take(Destination.DeadLetters, nowMs, BatchBytesMax, topic.Compression, isStamped: false);
+            (_areDeadLettersWritten, _sendAt) = (_deadLetters.Records is null, Now);
+        }
+
+        if (_deadLetters is not { } deadLetters)
+        {
+            return false;
+        }
+
+        if (_areDeadLettersWritten)
+        {
+            _deadLetters = null;
+            identity.Metrics.Traffic.DeadLettered(deadLetters.Count);
+            return leader.TryRelease(deadLetters.Note, null);
+        }
+
+        if (Now >= _sendAt)
+        {
+            _sendAt = Now + ResponseTimeout;
+            identity.Coordinators.Tell(new WriteDeadLetters(identity.Name, deadLetters.Records!), context.Self);
+        }
+
+        return false;
+    }
+
+    private void AdvanceRetention(LeaderRequestHandler? leader, FlushSchedule flushes, bool isTime)
+    {
+        if (isTime)
+        {
+            waiting.BeginLetGo();
+        }
+
+        if (waiting.NeedsFlush)
+        {
+            flushes.Flush();
+        }
+        else if (waiting.TryLetGo() && leader is { TakesReleases: true })
+        {
+            leader.OnApplyRetention();
+        }
+    }
+
+    /// <summary>Warns only about lasting problems, because a failover resolves others within seconds.</summary>
+    private void Warn(string what, string problem)
+    {
+        _troubleSince ??= Now;
+        if (Now - _troubleSince >= WarningInterval)
+        {
+            _troubleSince = Now;
+            logger.Warning("{0}: {1} cannot be written, and remain pending: {2}", identity.Name, what, problem);
+        }
+    }
+
+    private void TickAtOnce()
+    {
+        if (!_isTickSent)
+        {
+            _isTickSent = true;
+            context.Self.Tell(DeliveryTick.AtOnce, ActorRefs.NoSender);
+        }
+    }
+
+    /// <summary>Keeps an existing timer that fires earlier.</summary>
+    private void TickIn(long ms)
+    {
+        var (now, wait) = (Now, TimeSpan.FromMilliseconds(Math.Clamp(ms, 1, WaitMaxMs)));
+        if (_timer is null || now + wait + TimeSpan.FromMilliseconds(5) < _timerAt)
+        {
+            _timer?.Cancel();
+            _timerAt = now + wait;
+            _timer = context.System.Scheduler.ScheduleTellOnceCancelable(wait, context.Self, DeliveryTick.OfTimer, ActorRefs.NoSender);
+        }
+    }
+}

@@ -1,0 +1,31 @@
+using ActorBroker.Messages;
+using ActorBroker.Observability;
+using ActorBroker.Partitions.Maintenance;
+using ActorBroker.Partitions.Reads;
+using ActorBroker.Partitions.Replicas;
+using ActorBroker.Partitions.Tiering;
+using ActorBroker.Replication;
+using ActorBroker.Storage;
+using ActorBroker.Topics;
+using Akka.Actor;
+
+namespace ActorBroker.Partitions;
+
+/// <summary>The identity, settings and dependencies that a <see cref="PartitionActor"/> is created with.</summary>
+/// <param name="Flusher">Makes data durable off the message-processing threads, see <see cref="FlushActor"/>.</param>
+/// <param name="Cleaner">The node's <see cref="CleanerActor"/>.</param>
+/// <param name="Pace">Throttles replicas that catch up; shared by all partitions of the node.</param>
+/// <param name="Unreadable">Shared by all partitions of the node.</param>
+/// <param name="Peers">The links to the partition's other replicas.</param>
+/// <param name="Coordinators">Gets <see cref="CheckTransaction"/> and <see cref="WriteDeadLetters"/>.</param>
+internal sealed record PartitionContext(
+    TopicPartition Name, Guid TopicId, NodeId Node, TopicSettings Topic, PartitionSettings Settings, NodeStorage Storage, IActorRef Flusher, IActorRef Cleaner,
+    ReplicationThrottle Pace, UnreadableBatches Unreadable, IReplicaPeers Peers, IActorRef Coordinators)
+{
+    public string Folder => Storage.FolderOf(Name);
+
+    /// <summary>Kept up to date by the partition's actor.</summary>
+    public required PartitionMetrics Metrics { get; init; }
+
+    public required TierResources Tiering { get; init; }
+}

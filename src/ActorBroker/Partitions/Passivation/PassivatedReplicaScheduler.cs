@@ -1,0 +1,300 @@
+using ActorBroker.Messages;
+using ActorBroker.Partitions.Hosting;
+using ActorBroker.Partitions.Replicas;
+using ActorBroker.Raft;
+using ActorBroker.Replication;
+using ActorBroker.Storage;
+
+namespace ActorBroker.Partitions.Passivation;
+
+/// <summary>Replaces the timers of passivated replicas with one queue: it decides when each campaigns, sends heartbeats, shrinks its ISR
+/// or transfers its leadership. A settled replica is not in the queue.</summary>
+/// <remarks>Owner: <see cref="PartitionHostActor"/>. Only liveness depends on this class.</remarks>
+internal sealed class PassivatedReplicaScheduler
+{
+    /// <summary>Exchanges in progress. Active partitions share the links and the journal, and wait behind at most this many.</summary>
+    private const int ExchangesMax = 256;
+
+    private const int BackoffTicksMax = 30;
+    private const int PartitionsPerSlackTick = 1000;
+
+    private readonly SortedList<long, Queue<PassivatedReplica>> _due = [];
+    private readonly Dictionary<NodeId, long> _lostAt = [];
+    private readonly HostedNode _node;
+    private readonly PassivatedRaft _raft;
+    private readonly PassivatedRoles _roles;
+    private long _lastTick;
+    private bool _isStopping;
+
+    /// <summary>Added to the timeouts that are not urgent. With many partitions the peers take longer to get through their queues, and a
+    /// needless election of all of them costs more.</summary>
+    private int _slack;
+
+    public PassivatedReplicaScheduler(HostedNode node, PassivatedRaft raft, PassivatedRoles roles)
+    {
+        (_node, _raft, _roles) = (node, raft, roles);
+        raft.Ended += replica =>
+        {
+            // A refused vote must not restart the election timeout: this may be the only replica that can win.
+            if (replica.Role.IsQuiesced || replica.LeaderLeaseUntil > Now || replica.DueAt <= Now)
+            {
+                replica.DueAt = PassivatedReplica.Never;
+            }
+
+            Schedule(replica);
+        };
+    }
+
+    /// <summary>No exchange is in progress or due.</summary>
+    public bool IsIdle => _raft.Exchanges == 0 && !IsAnyDue;
+
+    private bool IsAnyDue => _due.Count > 0 && _due.GetKeyAtIndex(0) <= Now;
+
+    private long Now => _raft.Now;
+
+    private RaftOptions Options => _node.Settings.Timing.Partitions;
+
+    /// <summary>Adds a replica that has had no actor since the node started.</summary>
+    /// <param name="isNew">The partition was created just now, and its appointed leader leads.</param>
+    /// <param name="isSessionFresh">See <see cref="PeerLiveness.IsFresh"/>.</param>
+    public void Add(HostedPartition partition, ReplicaSummary summary, byte[] encoded, bool isNew, bool isSessionFresh)
+    {
+        var vote = summary.Hard.Vote;
+        var isQuiesced = isNew && !(isSessionFresh && vote?.Node == _node.Id.Value);
+        var replica = partition.Passivate(summary, encoded, new(summary.Hard.Epoch, isNew ? vote : null, 0, isQuiesced, _raft.Peers));
+        _roles.Publish(replica);
+        if (isQuiesced && Leads(replica))
+        {
+            _roles.OnQuiesced(replica);    // an empty log needs no confirmation
+        }
+
+        Schedule(replica);
+    }
+
+    public void OnPeersSeen(PeerLiveness seen, IReadOnlyCollection<HostedPartition> partitions)
+    {
+        foreach (var peer in _lostAt.Keys.Where(peer => seen.Reaches(peer.Value) || !seen.Sessions.ContainsKey(peer.Value)).ToArray())
+        {
+            _lostAt.Remove(peer);
+        }
+
+        _slack = partitions.Count / PartitionsPerSlackTick;
+        _raft.OnPeersSeen(seen);
+        ScheduleAll(partitions);
+    }
+
+    /// <summary>The node is about to stop: its replicas transfer their leaderships and no longer campaign.</summary>
+    public void OnStopping(IEnumerable<HostedPartition> partitions)
+    {
+        _isStopping = true;
+        ScheduleAll(partitions);
+    }
+
+    public void OnTick()
+    {
+        // Ticks that queued up count as one, because the responses of that time are still behind them in the mailbox.
+        if (_node.Storage.Clock.GetElapsedTime(_lastTick) >= RaftTiming.Tick / 2)
+        {
+            _lastTick = _node.Storage.Clock.GetTimestamp();
+            _raft.OnTick();
+            StartDue();
+        }
+    }
+
+    /// <summary>Queues a replica for its next duty, unless it is queued for an earlier time.</summary>
+    public void Schedule(PassivatedReplica replica)
+    {
+        var at = Leads(replica) ? NextDutyOfLeader(replica) : NextCampaign(replica);
+        if (at < replica.DueAt)
+        {
+            replica.DueAt = at;
+            (_due.TryGetValue(at, out var queue) ? queue : _due[at] = []).Enqueue(replica);
+        }
+    }
+
+    public void StartDue()
+    {
+        while (_raft.Exchanges < ExchangesMax && IsAnyDue)
+        {
+            var at = _due.GetKeyAtIndex(0);
+            if (!_due.GetValueAtIndex(0).TryDequeue(out var replica))
+            {
+                _due.RemoveAt(0);
+                continue;
+            }
+
+            if (replica.DueAt != at || !replica.IsCurrent || replica.IsActivating || _raft.IsBusy(replica))
+            {
+                continue;
+            }
+
+            replica.DueAt = PassivatedReplica.Never;
+            if (Leads(replica))
+            {
+                OnLeaderDue(replica);
+            }
+            else
+            {
+                OnFollowerDue(replica);
+            }
+        }
+    }
+
+    private void ScheduleAll(IEnumerable<HostedPartition> partitions)
+    {
+        foreach (var partition in partitions)
+        {
+            if (partition.Replica is { } replica)
+            {
+                replica.Timeouts = 0;
+                Schedule(replica);
+            }
+        }
+
+        StartDue();
+    }
+
+    private long NextCampaign(PassivatedReplica replica) =>
+        replica.Role.IsQuiesced && replica.Role.ReachesLeader(_raft.Peers) ? PassivatedReplica.Never
+        : Now + Backoff(replica) + (IsFirstCandidate(replica)
+            ? Options.ElectionTicksMin + 1
+            : Options.ElectionTicksMax + _slack + _raft.Random.Next(Options.ElectionTicksMin));
+
+    private void OnFollowerDue(PassivatedReplica replica)
+    {
+        if (_isStopping || ReachablePeer(replica, except: NodeId.None) == NodeId.None)
+        {
+            _roles.StepDown(replica);    // queued again when a node returns
+        }
+        else if (!IsFirstCandidate(replica) && Now - _raft.LeaderFoundAt < Options.ElectionTicksMin + _slack)
+        {
+            Schedule(replica);    // other nodes are working through their queues, and have not reached this partition yet
+        }
+        else
+        {
+            _raft.Campaign(replica);
+        }
+    }
+
+    /// <summary>One replica campaigns before the others, which avoids split votes and spreads the leaderships.</summary>
+    private bool IsFirstCandidate(PassivatedReplica replica)
+    {
+        var (last, partition) = (replica.LastLeader, replica.Partition);
+        return last != NodeId.None && replica.Role.Epoch >= partition.Assigned.EpochMin.Value
+            && (last == _node.Id || (!Reaches(last) && Pick(replica, except: last, includesSelf: true) == _node.Id));
+    }
+
+    private long NextDutyOfLeader(PassivatedReplica replica)
+    {
+        var (role, assigned) = (replica.Role, replica.Partition.Assigned);
+        var next = PassivatedReplica.Never;
+        foreach (var peer in assigned.Replicas)
+        {
+            if (peer != _node.Id && !Reaches(peer) && !role.OutOfSync.Contains(peer))
+            {
+                next = Math.Min(next, LostAt(peer) + InSyncReplicas.LagTicksMax);
+            }
+        }
+
+        var couldPreferredLead = Reaches(assigned.PreferredLeader) && !role.OutOfSync.Contains(assigned.PreferredLeader);
+        replica.TransferAt = !couldPreferredLead ? PassivatedReplica.Never
+            : Math.Min(replica.TransferAt, Now + (assigned.IsDrained ? 0 : PreferredLeaderTimer.LengthTicks));
+        return QuorumLostAt(replica) is { } lostAt ? lostAt + Options.ElectionTicksMax + _slack
+            : OwesHeartbeat(replica) || Successor(replica) != NodeId.None ? Now + Backoff(replica)
+            : Math.Min(next, replica.TransferAt);
+    }
+
+    private void OnLeaderDue(PassivatedReplica replica)
+    {
+        if (QuorumLostAt(replica) is { } lostAt)
+        {
+            if (Now >= lostAt + Options.ElectionTicksMax + _slack)
+            {
+                _roles.StepDown(replica);
+            }
+
+            Schedule(replica);
+            return;
+        }
+
+        _roles.SetIsr(
+            replica, peer => replica.Role.OutOfSync.Contains(peer) || (!Reaches(peer) && Now >= LostAt(peer) + InSyncReplicas.LagTicksMax));
+        var successor = Successor(replica);
+        if (successor != NodeId.None)
+        {
+            (replica.TransferAt, replica.TransferTo) = (PassivatedReplica.Never, NodeId.None);
+            var mustLeave = _isStopping || replica.Partition.Assigned.IsDrained;
+            successor = mustLeave || _node.Storage.Space.PressureOf(successor.Value) == DiskPressure.None ? successor : NodeId.None;
+        }
+
+        if (successor != NodeId.None || OwesHeartbeat(replica))
+        {
+            _raft.Heartbeat(replica, successor);
+        }
+        else
+        {
+            Schedule(replica);
+        }
+    }
+
+    private bool OwesHeartbeat(PassivatedReplica replica)
+    {
+        foreach (var peer in replica.Partition.Assigned.Replicas)
+        {
+            if (Reaches(peer) && !replica.Role.HasSameSession(peer.Value, _raft.Peers))
+            {
+                return true;
+            }
+        }
+
+        return !replica.Role.IsQuiesced;
+    }
+
+    /// <returns>Null while a majority of the replicas is reachable.</returns>
+    private long? QuorumLostAt(PassivatedReplica replica)
+    {
+        var (replicas, lost, at) = (replica.Partition.Assigned.Replicas, 0, 0L);
+        foreach (var peer in replicas)
+        {
+            if (peer != _node.Id && !Reaches(peer))
+            {
+                (lost, at) = (lost + 1, Math.Max(at, LostAt(peer)));
+            }
+        }
+
+        return 2 * lost >= replicas.Length ? at : null;
+    }
+
+    private NodeId Successor(PassivatedReplica replica) =>
+        Reaches(replica.TransferTo) && replica.Partition.Assigned.Replicas.Contains(replica.TransferTo) ? replica.TransferTo
+        : Now >= replica.TransferAt ? replica.Partition.Assigned.PreferredLeader
+        : _isStopping ? ReachablePeer(replica, except: replica.Role.OutOfSync.FirstOrDefault(NodeId.None))
+        : NodeId.None;
+
+    private NodeId ReachablePeer(PassivatedReplica replica, NodeId except) => Pick(replica, except, includesSelf: false);
+
+    /// <summary>The reachable replica with the highest hash, so that nodes with the same view choose the same one.</summary>
+    private NodeId Pick(PassivatedReplica replica, NodeId except, bool includesSelf)
+    {
+        var (partition, best, highest) = (replica.Partition, NodeId.None, 0U);
+        foreach (var peer in partition.Assigned.Replicas)
+        {
+            var hash = unchecked((uint)(partition.TopicId.GetHashCode() + partition.Name.Partition + (peer.Value << 20)) * 0x9E3779B1);
+            hash = unchecked((hash ^ (hash >> 15)) * 0x85EBCA6B);
+            if (peer != except && hash >= highest && (peer == _node.Id ? includesSelf : Reaches(peer)))
+            {
+                (best, highest) = (peer, hash);
+            }
+        }
+
+        return best;
+    }
+
+    private int Backoff(PassivatedReplica replica) => _raft.Random.Next(Math.Min(replica.Timeouts * 4, BackoffTicksMax));
+
+    private long LostAt(NodeId peer) => _lostAt.TryAdd(peer, Now) ? Now : _lostAt[peer];
+
+    private bool Leads(PassivatedReplica replica) => replica.Role.Leader?.Node == _node.Id.Value;
+
+    private bool Reaches(NodeId peer) => _raft.Peers.Reaches(peer.Value);
+}

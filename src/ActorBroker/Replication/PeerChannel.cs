@@ -1,0 +1,376 @@
+using System.Runtime.InteropServices;
+using ActorBroker.Kafka;
+using ActorBroker.Kafka.Messages;
+using ActorBroker.Storage;
+using Akka.Actor;
+
+namespace ActorBroker.Replication;
+
+/// <summary>One connection of a peer link, with its send queues and its requests in flight.</summary>
+/// <remarks>Owner: the link's actor, which receives <see cref="Opened"/>, <see cref="Sent"/>, <see cref="Responded"/> and <see cref="Lost"/> and passes them back. Requests are pipelined up to a limit; further messages are batched into the next request. Only some small Raft requests ask for a response, which saves wake-ups on this node.</remarks>
+internal sealed class PeerChannel
+{
+    /// <summary>One request holds at most this (a single larger message excepted).</summary>
+    private const int RequestBytesMax = ByteSizes.MiB;
+    private const int RequestsInFlightMax = 32;
+    private const int BytesInFlightMax = 4 * ByteSizes.MiB;
+
+    /// <summary>About a millisecond of a gigabit link.</summary>
+    private const int PromptBytesMax = 128 * ByteSizes.KiB;
+
+    /// <summary>A request asks for a response after this many requests, bytes or this much time without one.</summary>
+    private const int RequestsUnacknowledgedMax = 7;
+    private const int BytesUnacknowledgedMax = 256 * ByteSizes.KiB;
+    private static readonly TimeSpan UnacknowledgedMax = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The connection is closed if the node neither responds nor accepts more of a long request for this long.</summary>
+    private static readonly TimeSpan SilentMax = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(2);
+
+    /// <summary>TLS needs more round trips and signatures, so on a busy machine every attempt would exceed the shorter timeout.</summary>
+    private static readonly TimeSpan ConnectWithTlsWithin = TimeSpan.FromSeconds(5);
+
+    private readonly PeerIdentity _self;
+    private readonly int _node;
+    private readonly IActorRef _link;
+    private readonly TimeProvider _clock;
+    private readonly string _client;
+    private readonly PeerQueue<InboundPeerRpc> _rpcs;
+    private readonly PeerQueue<ReplicaEnvelope> _envelopes;
+
+    /// <summary>The unacknowledged requests, oldest first.</summary>
+    private readonly Queue<PeerRequest> _inFlight = [];
+
+    /// <summary>The number of queued or unacknowledged Raft messages per partition.</summary>
+    private readonly Dictionary<(Guid Topic, int Partition), int> _envelopesOf = [];
+    private IPeerConnection? _connection;
+    private byte[] _openedWith = [];
+    private PeerHeartbeat? _heartbeat;
+    private short _version;
+    private long _bytesInFlight;
+    private int _responsesPending;
+    private int _requestsUnacknowledged;
+    private long _bytesUnacknowledged;
+    private long _responseRequestedAt;
+    private bool _isOpening;
+    private bool _isSending;
+    private long _lastProgressAt;
+    private long _taken;
+
+    /// <param name="node">The node at the other end.</param>
+    public PeerChannel(PeerIdentity self, int node, IActorRef link, TimeProvider clock)
+    {
+        (_self, _node, _link, _clock, _client) = (self, node, link, clock, $"node-{self.Node}");
+        _rpcs = new PeerQueue<InboundPeerRpc>(clock, _ => { });
+        _envelopes = new PeerQueue<ReplicaEnvelope>(clock, envelope =>
+        {
+            envelope.Records?.Dispose();
+            Forget(envelope);
+        });
+    }
+
+    /// <summary>Consecutive connection failures.</summary>
+    public int Failures { get; private set; }
+
+    /// <summary>All connection failures.</summary>
+    public int FailuresTotal { get; private set; }
+
+    public bool IsOpen => _connection is not null;
+
+    /// <summary>Messages are queued, and the connection is neither open nor opening.</summary>
+    public bool MustOpen => !IsOpen && !_isOpening && !IsEmpty;
+
+    /// <summary>This node's disk space, whose pressure each heartbeat reports. Older nodes ignore that field.</summary>
+    public DiskSpace? Space { get; init; }
+
+    private bool IsEmpty => _rpcs.IsEmpty && _envelopes.IsEmpty && _heartbeat is null;
+
+    /// <summary>The next <see cref="Send"/> has Raft messages, and none of them waits behind a large transfer.</summary>
+    public bool SendsPromptly =>
+        IsOpen && !_isSending && !_envelopes.IsEmpty && _inFlight.Count < RequestsInFlightMax && _bytesInFlight + _envelopes.Bytes <= PromptBytesMax;
+
+    /// <summary>A response is outstanding.</summary>
+    public bool IsWaiting => _responsesPending > 0;
+
+    /// <summary>Whether this connection has queued or unacknowledged messages of the partition.</summary>
+    public bool HasEnvelopeOf(Guid topic, int partition) => _envelopesOf.ContainsKey((topic, partition));
+
+    public void Add(InboundPeerRpc rpc) => _rpcs.Add(rpc, rpc.Body.Length);
+
+    /// <summary>Replaces any unsent heartbeat.</summary>
+    public void Add(PeerHeartbeat heartbeat)
+    {
+        // One without a session only opens the connection, and must not replace a real one.
+        if (_heartbeat is null || heartbeat.Session != PeerSession.None)
+        {
+            _heartbeat = heartbeat;
+        }
+    }
+
+    /// <summary>Takes ownership of the records.</summary>
+    public void Add(ReplicaEnvelope envelope)
+    {
+        CollectionsMarshal.GetValueRefOrAddDefault(_envelopesOf, (envelope.TopicId, envelope.Partition), out _)++;
+        _envelopes.Add(envelope, ReplicaEnvelopeCodec.BytesOf(envelope));
+    }
+
+    public void Open(PeerTicket ticket, PeerEndpoint endpoint)
+    {
+        Check.That(!IsOpen && !_isOpening);
+        (_isOpening, _openedWith) = (true, ticket.Ticket);
+        OpenAsync(ticket.Ticket, endpoint).PipeTo(_link, _link, failure: cause => new Lost(this, null, cause));
+    }
+
+    /// <summary>Sends the queued messages, up to the pipelining limits.</summary>
+    public void Send()
+    {
+        while (_connection is { } connection && !_isSending && _inFlight.Count < RequestsInFlightMax && _bytesInFlight < BytesInFlightMax && TakeWaiting() is { } request)
+        {
+            if (request.HasResponse && _responsesPending++ == 0)
+            {
+                _lastProgressAt = _clock.GetTimestamp();
+            }
+
+            _inFlight.Enqueue(request);
+            _bytesInFlight += request.Bytes;
+            var sending = request.SendAsync(connection);
+            if (!sending.IsCompletedSuccessfully)
+            {
+                _isSending = true;
+                sending.PipeTo(_link, _link, success: () => new Sent(this, connection), failure: cause => new Lost(this, connection, cause));
+            }
+        }
+    }
+
+    public void OnOpened(Opened opened)
+    {
+        (_isOpening, _connection, _version, Failures) = (false, opened.Connection, opened.Version, 0);
+        ListenAsync(opened.Connection, opened.Version).PipeTo(_link, _link);
+    }
+
+    public void OnSent(Sent sent)
+    {
+        if (sent.Connection == _connection)
+        {
+            _isSending = false;
+        }
+    }
+
+    public void OnResponded(Responded responded)
+    {
+        if (responded.Connection != _connection)
+        {
+            return;
+        }
+
+        if (!IsWaiting)
+        {
+            Close();    // an unexpected response
+            return;
+        }
+
+        _responsesPending--;
+        _lastProgressAt = _clock.GetTimestamp();
+        PeerRequest request;
+        do
+        {
+            request = _inFlight.Dequeue();
+            _bytesInFlight -= request.Bytes;
+            foreach (var envelope in request.Envelopes)
+            {
+                Forget(envelope);
+            }
+        }
+        while (!request.HasResponse);
+    }
+
+    /// <summary>Drops the requests in flight, whose delivery is unknown. Queued RPCs wait for the next connection.</summary>
+    /// <returns>True if connecting failed; false if the connection had been open, or the report is stale.</returns>
+    public bool OnLost(Lost lost)
+    {
+        if (lost.Connection != _connection)
+        {
+            return false;    // both the sender and the receiver report a loss
+        }
+
+        var wasOpen = IsOpen;
+        Close();
+        if (!wasOpen)
+        {
+            _isOpening = false;
+            (Failures, FailuresTotal) = (Failures + 1, FailuresTotal + 1);
+            _envelopes.Clear();
+        }
+
+        return !wasOpen;
+    }
+
+    /// <summary>Closes the connection if a response is overdue, unless a long request is still making progress.</summary>
+    public void CheckSilence()
+    {
+        if (_connection is not { } connection || !IsWaiting)
+        {
+            return;
+        }
+
+        if (_isSending && connection.BytesTaken is var taken && taken != _taken)
+        {
+            (_lastProgressAt, _taken) = (_clock.GetTimestamp(), taken);
+        }
+        else if (_clock.GetElapsedTime(_lastProgressAt) > SilentMax)
+        {
+            Close();
+        }
+    }
+
+    /// <summary>Closes a connection to any other process than the issuer of this ticket.</summary>
+    public void CloseUnlessOpenedWith(PeerTicket? ticket)
+    {
+        if (IsOpen && (ticket is null || !ticket.Ticket.AsSpan().SequenceEqual(_openedWith)))
+        {
+            Close();
+        }
+    }
+
+    /// <summary>Closes the connection and drops the queued Raft messages.</summary>
+    public void Dispose()
+    {
+        Close();
+        _envelopes.Clear();
+    }
+
+    private void Close()
+    {
+        _connection?.Dispose();    // aborts the current send, which then releases its records
+        _connection = null;
+        _isSending = false;
+        (_bytesInFlight, _responsesPending) = (0, 0);
+        while (_inFlight.TryDequeue(out var request))
+        {
+            foreach (var envelope in request.Envelopes)
+            {
+                Forget(envelope);
+            }
+        }
+    }
+
+    private void Forget(ReplicaEnvelope envelope)
+    {
+        var key = (envelope.TopicId, envelope.Partition);
+        if (--CollectionsMarshal.GetValueRefOrNullRef(_envelopesOf, key) == 0)
+        {
+            _envelopesOf.Remove(key);
+        }
+    }
+
+    /// <summary>Builds one request from the queues, RPCs before Raft messages; null if they are empty.</summary>
+    private PeerRequest? TakeWaiting()
+    {
+        if (IsEmpty)
+        {
+            return null;
+        }
+
+        var now = _clock.GetTimestamp();
+        _rpcs.DropOld(now);
+        _envelopes.DropOld(now);
+        var capacity = Math.Min(_envelopes.Count, RequestBytesMax / ByteSizes.KiB);    // a backlog takes many requests
+        var body = new PeerMessagesRequest { Mails = new(capacity) };
+        var hasHeartbeat = _heartbeat is not null && _version >= PeerHandshake.ReplicasVersion;
+        if (hasHeartbeat)
+        {
+            (body.SenderNumber, body.ReceiverNumber) = _heartbeat!.Session;
+            body.DiskPressure = (sbyte)(Space?.Pressure ?? DiskPressure.None);
+        }
+
+        _heartbeat = null;
+        var envelopes = new List<ReplicaEnvelope>(capacity);
+        var (total, rpcCount) = (0L, 0);
+        while (_rpcs.TryTake(total == 0 ? long.MaxValue : RequestBytesMax - total, out var rpc, out var bytes))
+        {
+            (total, rpcCount) = (total + bytes, rpcCount + 1);
+            body.Messages.Add(new PeerMessagesRequest.PeerMessage { Kind = rpc.Kind, Body = rpc.Body });
+        }
+
+        while (_envelopes.TryTake(total == 0 ? long.MaxValue : RequestBytesMax - total, out var envelope, out var bytes))
+        {
+            if (_version < PeerHandshake.ReplicasVersion)
+            {
+                envelope.Records?.Dispose();
+                Forget(envelope);
+                continue;
+            }
+
+            total += bytes;
+            envelopes.Add(envelope);
+            body.Mails.Add(ReplicaEnvelopeCodec.Write(envelope));
+        }
+
+        if (!hasHeartbeat && rpcCount + envelopes.Count == 0)
+        {
+            return null;
+        }
+
+        body.NeedsNoAnswer = !hasHeartbeat && rpcCount == 0 && !NeedsResponse(total);
+        return new PeerRequest(_version, _client, body, envelopes, total);
+    }
+
+    private bool NeedsResponse(long bytes)
+    {
+        _bytesUnacknowledged += bytes;
+        if (++_requestsUnacknowledged <= RequestsUnacknowledgedMax && _bytesUnacknowledged <= BytesUnacknowledgedMax && _clock.GetElapsedTime(_responseRequestedAt) <= UnacknowledgedMax)
+        {
+            return false;
+        }
+
+        (_requestsUnacknowledged, _bytesUnacknowledged, _responseRequestedAt) = (0, 0, _clock.GetTimestamp());
+        return true;
+    }
+
+    private async Task<Opened> OpenAsync(byte[] ticket, PeerEndpoint endpoint)
+    {
+        using var end = new CancellationTokenSource(endpoint.IsTls ? ConnectWithTlsWithin : ConnectWithin, _clock);
+        var connection = await _self.Network.ConnectAsync(endpoint, end.Token).ConfigureAwait(false);
+        try
+        {
+            using var cut = end.Token.Register(connection.Dispose);
+            var version = await PeerHandshake.RunAsync(connection, _self.Node, _node, ticket, _self.Key.NewNonce()).ConfigureAwait(false)
+                ?? throw new IOException("the process at this address is not the cluster member that issued the ticket");
+            return new Opened(this, connection, version);
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Reports each response to the link, until the connection is lost.</summary>
+    private async Task<Lost> ListenAsync(IPeerConnection connection, short version)
+    {
+        try
+        {
+            while (true)
+            {
+                await PeerHandshake.ReceiveAsync<PeerMessagesResponse>(connection, ApiKey.PeerMessages, version).ConfigureAwait(false);
+                _link.Tell(new Responded(this, connection), _link);
+            }
+        }
+        catch (IOException cause)
+        {
+            return new Lost(this, connection, cause);
+        }
+    }
+
+    /// <param name="Version">The negotiated request version.</param>
+    internal sealed record Opened(PeerChannel Lane, IPeerConnection Connection, short Version);
+
+    /// <summary>The next request may follow.</summary>
+    internal sealed record Sent(PeerChannel Lane, IPeerConnection Connection);
+
+    /// <summary>A response has acknowledged the oldest requests.</summary>
+    internal sealed record Responded(PeerChannel Lane, IPeerConnection Connection);
+
+    /// <param name="Connection">Null if connecting failed.</param>
+    internal sealed record Lost(PeerChannel Lane, IPeerConnection? Connection, Exception Cause);
+}

@@ -1,0 +1,61 @@
+using System.Collections.Immutable;
+using System.Security.Cryptography;
+using ActorBroker.Kafka.Sasl;
+using ActorBroker.Security.Login;
+
+namespace ActorBroker.Security.Sasl;
+
+/// <summary>Creates the SASL server for the mechanism that a client chooses.</summary>
+/// <remarks>Any thread.</remarks>
+internal sealed class SaslMechanisms
+{
+    public const string Plain = "PLAIN";
+    public const string Token = "OAUTHBEARER";
+    private const int NonceBytes = 18;
+    private const int SecretBytes = 32;
+
+    private readonly LoginSettings _settings;
+    private readonly Func<int, byte[]> _random;
+    private readonly TimeProvider _clock;
+    private readonly TokenKeys? _keys;
+
+    /// <param name="find">The cluster's own users; see <see cref="UserDirectory"/>.</param>
+    /// <param name="random">Returns that many cryptographically random bytes.</param>
+    /// <param name="readKeys">Downloads the document at <see cref="TokenSettings.Keys"/>.</param>
+    public SaslMechanisms(LoginSettings settings, Func<string, ImmutableArray<ScramCredential>> find, Func<int, byte[]> random, Func<Uri, Task<string>> readKeys, TimeProvider clock)
+    {
+        (_settings, _random, _clock) = (settings, random, clock);
+        Users = new UserDirectory(user => settings.Administrators.TryGetValue(user, out var administrator) ? [administrator] : find(user), SecretOf(settings) ?? random(SecretBytes));
+        _keys = settings.Tokens is { } tokens ? new TokenKeys(() => readKeys(tokens.Keys), clock, WarnOfKeys) : null;
+    }
+
+    /// <summary>Derives a secret from the administrators' credentials, which all nodes share. Every node thus generates the same decoys for unknown users.</summary>
+    private static byte[]? SecretOf(LoginSettings settings) => settings.Administrators.IsEmpty ? null : SHA256.HashData(
+        [.. settings.Administrators.OrderBy(each => each.Key, StringComparer.Ordinal).SelectMany(each => each.Value.ServerKey)]);
+
+    /// <summary>All supported mechanisms.</summary>
+    public static IReadOnlyList<string> Mechanisms { get; } = [Scram.NameOf(ScramMechanism.Sha256), Scram.NameOf(ScramMechanism.Sha512), Plain, Token];
+
+    public UserDirectory Users { get; }
+
+    /// <summary>Writes a warning to the node's log.</summary>
+    public Action<string>? Warn { get; init; }
+
+    /// <summary>Whether the user is defined in the node's settings. Only the password there is valid.</summary>
+    public bool IsAdministrator(string user) => _settings.Administrators.ContainsKey(user);
+
+    /// <param name="mechanism">One of <see cref="Mechanisms"/>.</param>
+    public ISaslServer Begin(string mechanism) => mechanism switch
+    {
+        Plain => new PlainSaslServer(Users),
+        Token => new OAuthSaslServer(_settings.Tokens!, _keys!, _clock),
+        _ => new ScramSaslServer(mechanism == Mechanisms[0] ? ScramMechanism.Sha256 : ScramMechanism.Sha512, Users, Convert.ToBase64String(_random(NonceBytes))),
+    };
+
+    /// <summary>The address is logged without its credentials and query.</summary>
+    private void WarnOfKeys(string problem)
+    {
+        var address = _settings.Tokens!.Keys.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
+        Warn?.Invoke($"Could not read the token issuer's keys from {address}: {problem}. Set broker.security.oauth.keys to its jwks_uri.");
+    }
+}

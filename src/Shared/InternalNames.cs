@@ -1,0 +1,33 @@
+namespace ActorBroker;
+
+/// <summary>Topic names, prefixes and suffixes that several projects share. They are persisted, so they must not change.</summary>
+internal static class InternalNames
+{
+    /// <summary>The prefix of internal topics, as in Kafka.</summary>
+    public const string Prefix = "__";
+
+    /// <summary>The name of the metadata log in Kafka's protocol. It is not a topic.</summary>
+    public const string ClusterMetadata = Prefix + "cluster_metadata";
+
+    public const string Schemas = Prefix + "schemas";
+
+    /// <summary>The default topic of the audit log.</summary>
+    public const string Audit = Prefix + "audit";
+
+    /// <summary>The prefix of the connectors' groups, topics and transactional IDs.</summary>
+    public const string ConnectPrefix = Prefix + "connect.";
+
+    /// <summary>The suffix of a topology's or connector's dead-letter topic. For groups, see <c>RetryTopics</c>.</summary>
+    public const string DeadLettersSuffix = "-dead-letters";
+
+    /// <summary>The suffix of the topic that records which dead letters were replayed.</summary>
+    public const string ReplayedSuffix = ".replayed";
+
+    /// <summary>The suffix of the topic that lists a topology's members.</summary>
+    public const string MembersSuffix = "-members";
+
+    /// <summary>The topic of a worker group's connector descriptions, created with its first connector.</summary>
+    public static string ConnectorDescriptionsOf(string group) => $"{ConnectPrefix}{group}.descriptions";
+
+    public static bool HasPrefix(string topic) => topic.StartsWith(Prefix, StringComparison.Ordinal);
+}

@@ -1,4 +1,0 @@
-namespace ActorBroker.Benchmarks.Kill;
-
-/// <summary>The broker violated one of its guarantees.</summary>
-internal sealed class PromiseBrokenException(string message) : Exception(message);

@@ -1,0 +1,253 @@
+using System.Diagnostics;
+using System.Globalization;
+using ActorBroker.Benchmarks.Cluster;
+using ActorBroker.Client;
+using ActorBroker.Clients.Acceptance.Drivers;
+using ActorBroker.Chaos.Checks;
+using ActorBroker.Chaos.Faults;
+using ActorBroker.Chaos.Loads;
+using ActorBroker.Messages;
+using ActorBroker.MultiNode.Conducting;
+using ActorBroker.MultiNode.Support;
+using Xunit.Abstractions;
+using NodeCluster = ActorBroker.MultiNode.Cluster;
+
+namespace ActorBroker.Chaos;
+
+/// <summary>Injects one fault after another into five nodes under load from many clients. Then verifies every history, and compares the nodes' resource usage with the start.</summary>
+/// <param name="disk">The disk of the second-to-last node, or null if it cannot be mounted.</param>
+internal sealed class ChaosRun(NodeCluster cluster, SmallDisk? disk, ChaosPlan plan, ITestOutputHelper output)
+{
+    private static readonly TimeSpan EndedWithin = TimeSpan.FromMinutes(10);
+
+    private static readonly NewTopic[] Topics =
+    [
+        new(OrdersLoad.Topic, OrdersLoad.Partitions, 3, Tiering.Settings),
+        new(PipelineLoad.Topic, OrdersLoad.Partitions, 3, Tiering.Settings),
+        new(StateLoad.Topic, StateLoad.Partitions, 3, Tiering.With(StateLoad.Settings)),
+        new(RemindersLoad.Topic, RemindersLoad.Partitions, 3, Tiering.Settings),
+        new(TallyLoad.Topic, TallyLoad.Partitions, 3),
+        new(ConnectorsLoad.Topic, ConnectorsLoad.Partitions, 3),
+        new(JobsLoad.Topic, JobsLoad.Partitions, 3, Tiering.Settings),
+        new(TableLoad.Topic, TableLoad.Partitions, 3, TableLoad.Settings),
+    ];
+
+    private readonly MemoryTrend _memory = new();
+
+    public async Task RunAsync(CancellationToken end)
+    {
+        using var files = new GuardedFolder();
+        using var closed = new SecuredCluster(cluster);
+        Prepare(files);
+        await cluster.StartAsync();
+        await closed.CreateUsersAsync(end);    // first, because the table's writer authenticates
+        await CreateTopicsAsync(end);
+        await using var application = closed.LogIn(SecuredCluster.Application);
+        await using var administration = closed.LogIn(SecuredCluster.Administrator);
+        await using var orders = new OrdersLoad(application.Client, plan.Slowdown);
+        var connectors = new ConnectorsLoad(administration.Client, files, plan.Slowdown);
+        await connectors.DescribeAsync(end);
+        await JobsLoad.ConfigureGroupAsync(administration.Client.Admin, end);
+        var brokers = string.Join(',', cluster.Nodes.Select(node => $"127.0.0.1:{node.KafkaPort}"));
+        IChaosLoad[] loads =
+        [
+            orders, new PipelineLoad(closed, application.Client, orders), new StateLoad(application.Client, plan.Slowdown),
+            new GroupChurnLoad(closed, orders, plan.Seed),
+            new RemindersLoad(application.Client, plan.Seed, plan.Slowdown), new TallyLoad(application, orders), connectors,
+            new JobsLoad(application.Client, plan.Slowdown), new TableLoad(administration.Client, brokers, plan.Slowdown),
+            .. await RoundsAsync(brokers),
+        ];
+        using var enough = CancellationTokenSource.CreateLinkedTokenSource(end);
+        var working = loads.Select(load => Task.Run(() => load.RunAsync(enough.Token), CancellationToken.None)).ToArray();
+        var first = await InjectFaultsAsync(orders, working, end);
+        var last = MeasureNodes();    // under the same load as at first, and before all segments are opened to be compared
+        await enough.CancelAsync();
+        await EndAsync(working);
+        end.ThrowIfCancellationRequested();
+        await AllAsync(
+        [
+            .. loads.Select(load => (Func<Task>)(async () => output.WriteLine(await load.VerifyAsync(end)))),
+            () => Task.Run(() => NodeUsage.Compare(first, last, output), end),
+            () => Task.Run(() => _memory.Check(output), end),
+            () => Task.WhenAll(cluster.Nodes.Select(node => cluster.StopAsync(node.Id))),
+            () => Task.Run(CheckOrdersAreTiered, end),
+            () => Task.Run(() => NodeLogs.Check(cluster.Nodes.Select(node => node.Folder), output), end),
+        ]);
+    }
+
+    /// <summary>Runs every check even if one fails, because a run is too long to reveal only one failure.</summary>
+    private static async Task AllAsync(Func<Task>[] checks)
+    {
+        List<Exception> broken = [];
+        foreach (var check in checks)
+        {
+            try
+            {
+                await check();
+            }
+            catch (Exception failure) when (failure is not OperationCanceledException)
+            {
+                broken.Add(failure);
+            }
+        }
+
+        if (broken.Count > 0)
+        {
+            throw new AggregateException(broken);
+        }
+    }
+
+    /// <param name="files">The connectors' folder.</param>
+    private void Prepare(GuardedFolder files)
+    {
+        // In a node's folder, which the cluster deletes only after all nodes have stopped.
+        var store = Directory.CreateDirectory(Path.Combine(cluster[1].Folder, "store"));
+        foreach (var node in cluster.Nodes)
+        {
+            node.Config += $"\nbroker.object-store.url = \"{store.FullName}\"";
+        }
+
+        if (disk is not null)
+        {
+            cluster[FaultPlan.NodeWithSmallDisk].DataFolder = Path.Combine(disk.Path, "data");
+        }
+
+        foreach (var node in cluster.Nodes.Where(node => plan.Slowdown > 1 && node.Id != FaultPlan.LastingNode))
+        {
+            // These restart every few minutes, and would spend a third of their processor time on compiling.
+            node.Process.Variables["DOTNET_TieredPGO"] = "0";
+            node.Process.Variables["DOTNET_TC_CallCountThreshold"] = "0x1000";
+        }
+
+        cluster.KeepsEvents = true;
+        foreach (var node in cluster.Nodes.ExceptBy(FaultPlan.NodesWithSteppedClocks, node => node.Id))
+        {
+            node.NodeProgram = Path.Combine(AppContext.BaseDirectory, "actorbroker-node.dll");
+            node.Config += $"\nactorbroker.connect.folders = [\"{files.Path}\"]";
+        }
+    }
+
+    /// <summary>Creates workloads for the installed clients, except kafkajs and kcat. When a partition has no leader for a while, the kafkajs consumer silently restarts and kcat exits.</summary>
+    private async Task<IReadOnlyList<RoundsLoad>> RoundsAsync(string brokers)
+    {
+        var here = new List<ClientDriver>();
+        foreach (var driver in ClientDrivers.All)
+        {
+            if (await driver.Program.IsInstalledAsync())
+            {
+                here.Add(driver);
+            }
+            else
+            {
+                output.WriteLine($"without {driver.Name}: {driver.Program.Install}");
+            }
+        }
+
+        var readers = here.Where(driver => driver != ClientDrivers.Kcat && driver != ClientDrivers.KafkaJs).ToArray();
+        ClientDriver[] writers = [ClientDrivers.ConfluentPython, ClientDrivers.KafkaPython, ClientDrivers.KafkaJava];
+        return [.. writers.Where(here.Contains)
+            .Select((writer, i) => new RoundsLoad(brokers, writer, readers, plan.Seed + i, output, plan.Slowdown))];
+    }
+
+    /// <returns>Each node's resource usage before the first fault.</returns>
+    private async Task<IReadOnlyList<NodeUsage>> InjectFaultsAsync(OrdersLoad orders, Task[] working, CancellationToken end)
+    {
+        await Pause.ForAsync(plan.Calm, end);
+        var first = MeasureNodes();
+        var faults = new FaultPlan(cluster, disk, plan.Seed, plan.Only);
+        var began = Stopwatch.GetTimestamp();
+        var sampling = _memory.SampleAsync(cluster.Nodes[FaultPlan.LastingNode - 1], plan.Time, end);
+        while (Stopwatch.GetElapsedTime(began) < plan.Time)
+        {
+            if (working.FirstOrDefault(load => load.IsCompleted) is { } ended)
+            {
+                await ended;
+                throw new InvalidOperationException("A load has ended before its time.");
+            }
+
+            await HappenAsync(faults.Next(isLate: Stopwatch.GetElapsedTime(began) > plan.Time / 4), orders, end);
+            output.WriteLine($"resident memory: {string.Join(", ", MeasureNodes().Select(node => node.Megabytes))} MB");
+        }
+
+        await sampling;
+        await Pause.ForAsync(plan.Calm, end);
+        return first;
+    }
+
+    private async Task HappenAsync(Fault fault, OrdersLoad orders, CancellationToken end)
+    {
+        var from = Stopwatch.GetTimestamp();
+        await fault.BeginAsync();
+        await Pause.ForAsync(fault.Time, end);
+        await fault.EndAsync();
+        var over = Stopwatch.GetTimestamp();
+        try
+        {
+            await cluster.AwaitAllAsync(IsHealedAsync, $"{fault.What}: all replicas are in sync", plan.HealedWithin);
+        }
+        catch (MultiNodeException)
+        {
+            await ShowAsync();
+            throw;
+        }
+
+        var wait = orders.LongestWait(from, Stopwatch.GetTimestamp());
+        output.WriteLine(string.Create(
+            CultureInfo.InvariantCulture,
+            $"{fault.What}, {fault.Time.TotalSeconds:0} s; all in sync {Stopwatch.GetElapsedTime(over).TotalSeconds:0.0} s later; nobody waited longer than {wait.TotalSeconds:0.0} s for an acknowledgement"));
+    }
+
+    /// <summary>Which replicas are missing, as each node sees it.</summary>
+    private async Task ShowAsync()
+    {
+        foreach (var node in cluster.Nodes)
+        {
+            using var admin = node.Admin();
+            var missing = (await admin.ListTopicsAsync()).SelectMany(topic => topic.Partitions, (topic, partition) => (topic.Name, partition))
+                .Where(each => each.partition.InSync.Length < each.partition.Replicas.Length)
+                .Select(each => $"{each.Name}-{each.partition.Number} led by {each.partition.Leader}: {string.Join(',', each.partition.InSync)} of {string.Join(',', each.partition.Replicas)}");
+            output.WriteLine($"{node.Role} sees {string.Join("; ", missing)}");
+        }
+    }
+
+    private static async Task<bool> IsHealedAsync(ClusterNode node)
+    {
+        using var admin = node.Admin();
+        var topics = await admin.DescribeTopicsAsync([.. Topics.Select(topic => topic.Name)]);
+        return topics.SelectMany(topic => topic.Partitions).All(partition => partition.Leader != NodeId.None && partition.InSync.Length == partition.Replicas.Length);
+    }
+
+    private async Task CreateTopicsAsync(CancellationToken end)
+    {
+        using var admin = cluster[1].Admin();
+        foreach (var topic in Topics)
+        {
+            await admin.CreateTopicAsync(topic, ct: end);
+        }
+
+        await cluster.AwaitAllAsync(IsHealedAsync, "the topics are there");
+    }
+
+    /// <summary>Shows that the checks of the orders have read both tiers.</summary>
+    private void CheckOrdersAreTiered()
+    {
+        var logs = cluster.Nodes
+            .SelectMany(node => Directory.GetDirectories(node.DataFolder, $"{OrdersLoad.Topic}-?", SearchOption.AllDirectories));
+        Assert.NotEmpty(logs);
+        Assert.All(logs, log => Assert.False(File.Exists(Path.Combine(log, $"{0:D20}.log")), $"{log} still has its first segment"));
+    }
+
+    private NodeUsage[] MeasureNodes() => [.. cluster.Nodes.Select(node => NodeUsage.Of(node.Role, node.Process.ProcessId))];
+
+    /// <summary>Waits for all workloads, even if one fails.</summary>
+    /// <exception cref="TimeoutException">A workload does not stop.</exception>
+    private static async Task EndAsync(Task[] working)
+    {
+        var all = Task.WhenAll(working);
+        await all.ContinueWith(_ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default).WaitAsync(EndedWithin);
+        if (all.Exception is { } failures)
+        {
+            throw failures;
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using System.Text;
+using System.Text.Json.Nodes;
+using ActorBroker.Cli.Tests.Support;
+using ActorBroker.Client;
+using ActorBroker.Client.Connectors;
+using ActorBroker.Connect.Codecs;
+using ActorBroker.Connect.Rows;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Connect.Tests.Postgres;
+
+/// <summary>A database and a connector of the same name, for one test on a shared server and node.</summary>
+internal sealed record CaptureHarness(ConnectHarness Bed, TestDatabase Database, string Name) : IAsyncDisposable
+{
+    public const string Items = """
+        CREATE TABLE items (id int PRIMARY KEY, body text); ALTER TABLE items ALTER body SET STORAGE EXTERNAL;
+        INSERT INTO items VALUES (1, 'a');
+        """;
+
+    /// <summary>The connector's default slot and publication.</summary>
+    public string Own => $"actorbroker_{Name}";
+
+    /// <param name="sql"><c>$own</c> stands for <see cref="Own"/>.</param>
+    public static async Task<CaptureHarness> CreateAsync(PostgresServer server, SharedHarness shared, string sql)
+    {
+        var database = await server.CreateAsync();
+        var capture = new CaptureHarness(shared.Harness, database, await database.RunAsync("SELECT current_database()"));
+        await capture.RunAsync(sql);
+        return capture;
+    }
+
+    /// <summary>The operation and the row of a change, without quotes.</summary>
+    public static string Short(JsonNode? change) => change is null ? "tombstone"
+        : $"{change["op"]}{(change["after"] ?? change["before"])?.ToJsonString()}"
+            .Replace("\"", "", StringComparison.Ordinal).Replace(",_unchanged:null", "", StringComparison.Ordinal);
+
+    public Task<string> RunAsync(string sql) => Database.RunAsync(sql.Replace("$own", Own, StringComparison.Ordinal));
+
+    public Task<ConnectorDescription> StartAsync(params string[] settings) =>
+        Bed.CreateAsync(Name, "postgres", [$"from={Database.Address}", .. settings]);
+
+    public Task<CliRun> ToolAsync(params string[] words) =>
+        CliRun.OfAsync(["connect", .. words, "-b", Bed.Node.Bootstrap, "--timeout", "90"]);
+
+    public Task<CliRun> CreateByToolAsync(params string[] words) =>
+        ToolAsync(["postgres", "--name", Name, "--from", Database.Address, .. words]);
+
+    /// <summary>The database's slots, and then its publications with their tables.</summary>
+    public Task<string> ResourcesAsync() => RunAsync("""
+        SELECT (SELECT string_agg(slot_name, ' ') FROM pg_replication_slots WHERE database = current_database() AND NOT temporary),
+               (SELECT string_agg(concat(pubname, ':', prrelid::regclass), ' ' ORDER BY prrelid)
+                FROM pg_publication p LEFT JOIN pg_publication_rel ON prpubid = p.oid)
+        """);
+
+    /// <summary>Waits until a table's topic has exactly these changes, in the form of <see cref="Short"/>.</summary>
+    public async Task ExpectAsync(string table, params string[] expected) =>
+        Assert.Equal(expected, (await ValuesAsync(table, expected.Length)).Select(value => Short(JsonNode.Parse(value.Json))));
+
+    public Task<List<(string Json, DataType? Type)>> ValuesAsync(string table, int countMin) => Eventually.GetAsync(
+        () => ReadAsync($"{Name}.public.{table}"), values => values.Count >= countMin, ConnectHarness.TimeLimit, table, $"{countMin} records");
+
+    private async Task<List<(string Json, DataType? Type)>> ReadAsync(string topic)
+    {
+        if (await Bed.Client.Admin.FindTopicAsync(topic) is null) return [];
+        await using var consumer = Bed.Client.CreateConsumer<byte[], byte[]>(new() { IsolationLevel = IsolationLevel.ReadCommitted });
+        var ends = await consumer.EndOffsetsAsync([new TopicPartition(topic, 0)]);
+        consumer.Assign(ends.Select(end => new TopicPartitionStart(end.Key, Start.Earliest) { End = end.Value }));
+        List<(string, DataType?)> values = [];
+        var codecs = new RecordCodecs(Bed.Client);
+        await foreach (var record in consumer)
+        {
+            values.Add(await codecs.DecodeAsync(record.Value, default) is { } typed
+                ? (RowJson.ToJson(typed.Type, typed.Value), typed.Type)
+                : (record.Value is null ? "null" : Encoding.UTF8.GetString(record.Value), null));
+        }
+
+        return values;
+    }
+
+    /// <summary>Ends the connector, because a server has few WAL senders.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if ((await Bed.Catalog.ListAsync()).GetValueOrDefault(Name) is not { } connector) return;
+        await Bed.Catalog.PutAsync(connector with { Goal = ConnectorGoal.Delete });
+    }
+}

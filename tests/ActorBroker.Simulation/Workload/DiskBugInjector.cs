@@ -1,0 +1,55 @@
+using ActorBroker.Log;
+using ActorBroker.Replication;
+using ActorBroker.Storage;
+using ActorBroker.Testing;
+
+namespace ActorBroker.Simulation.Workload;
+
+/// <summary>Applies a <see cref="InjectedBug"/> to a node's disk.</summary>
+internal sealed class DiskBugInjector(MemoryDisk disk, string dataFolder, InjectedBug bug)
+{
+    private readonly NodeStorage _storage = new(disk, dataFolder, TimeProvider.System);
+
+    public void Begin() => disk.IgnoresFlushesIn = bug switch
+    {
+        InjectedBug.UnflushedRecords => _storage.PartitionsFolder,
+        InjectedBug.UnflushedVotes => HardStates.PathIn(_storage),
+        _ => null,
+    };
+
+    /// <summary>Discards data after the node's process has ended.</summary>
+    public void Forget()
+    {
+        if (bug == InjectedBug.ForgottenEpochs && disk.ReadAll(HardStates.PathIn(_storage)) is { } states && HardStatesFile.Read(states).Events is [.., var last])
+        {
+            Cut(HardStates.PathIn(_storage), last.Position);
+        }
+
+        foreach (var folder in bug == InjectedBug.CutLogs ? disk.ListFolders(_storage.PartitionsFolder) : [])
+        {
+            var path = Path.Combine(_storage.PartitionsFolder, folder);
+            if (disk.ListFiles(path).LastOrDefault(file => file.EndsWith(".log", StringComparison.Ordinal)) is { } file)
+            {
+                Cut(Path.Combine(path, file), LastBatchIn(disk.ReadAll(Path.Combine(path, file))));
+            }
+        }
+    }
+
+    private void Cut(string path, long length)
+    {
+        using var file = disk.Open(path);
+        file.SetLength(length);
+        file.Flush();
+    }
+
+    private static long LastBatchIn(ReadOnlySpan<byte> log)
+    {
+        var last = 0L;
+        for (var batches = new BatchSequence(log, int.MaxValue); batches.MoveNext();)
+        {
+            last = batches.BytesRead - batches.Current.SizeInBytes;
+        }
+
+        return last;
+    }
+}

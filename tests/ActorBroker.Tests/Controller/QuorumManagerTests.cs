@@ -1,0 +1,163 @@
+using ActorBroker.Cluster;
+using ActorBroker.Controller.Voters;
+using ActorBroker.Raft;
+using ActorBroker.Tests.Controller.Replication;
+
+namespace ActorBroker.Tests.Controller;
+
+/// <summary>The manager decides from the image, and changes a simulated Raft group of seven nodes.</summary>
+public sealed class QuorumManagerTests
+{
+    private readonly FakeMetadataLeader _leadership = new(nodes: 7);
+    private readonly MetadataWorld _world = new(seed: 1, nodes: 7);
+    private readonly QuorumManager _voters;
+
+    public QuorumManagerTests()
+    {
+        _voters = new QuorumManager(_leadership);
+        _world.StopFaults();
+        _world.Time.RunUntil(5_000);
+    }
+
+    private MetadataNode Leader => _world.Leader!;
+
+    private Raft.Membership Group => Leader.Log.Replica.Membership;
+
+    [Fact]
+    public void Five_of_seven_nodes_become_voters()
+    {
+        for (var change = 0; change < 40; change++)
+        {
+            Assert.InRange(Group.Voters.Length, 1, QuorumManager.VotersMax);
+            Advance();
+        }
+
+        Assert.Equal((5, 2), (Group.Voters.Length, Group.Learners.Length));
+        Assert.Null(_voters.Next(Leader.Log.Replica));
+    }
+
+    [Theory]
+    [InlineData("aaaaabc", "abc")]
+    [InlineData("aaaabbc", "aabbc")]
+    [InlineData("aaabcde", "abcde")]
+    [InlineData("aaaaaab", "aaaab")]
+    public void Voters_are_spread_over_racks(string nodeRacks, string voterRacks)
+    {
+        Settle();
+        _leadership.Have([.. nodeRacks.Select((rack, index) => FakeMetadataLeader.Registered(index + 1) with { Rack = $"{rack}" })]);
+        Settle();
+
+        Assert.Equal(voterRacks, string.Concat(Group.Voters.Select(voter => nodeRacks[voter.Node - 1]).Order()));
+    }
+
+    [Fact]
+    public void A_voter_that_is_gone_is_replaced_after_ten_seconds()
+    {
+        Settle();
+        var lost = Group.Voters.First(voter => voter != Leader.Id);
+        _leadership.Have(new NodeStatusChanged(lost.Node, false, false, false));
+        Assert.Null(_voters.Next(Leader.Log.Replica));
+        _leadership.Now += TimeSpan.FromSeconds(9.9);
+        Assert.Null(_voters.Next(Leader.Log.Replica));
+
+        _leadership.Now += TimeSpan.FromSeconds(0.1);
+        Assert.Equal(new MembershipChange(ChangeKind.Demote, lost), _voters.Next(Leader.Log.Replica));
+        Leader.Change(new MembershipChange(ChangeKind.Demote, lost));
+        Settle();
+
+        Assert.Equal(5, Group.Voters.Length);
+        Assert.True(Group.IsLearner(lost));
+    }
+
+    [Fact]
+    public void Briefly_offline_voter_stays()
+    {
+        Settle();
+        var lost = Group.Voters.First(voter => voter != Leader.Id);
+        for (var time = 0; time < 5; time++)
+        {
+            _leadership.Have(new NodeStatusChanged(lost.Node, false, false, false));
+            Assert.Null(_voters.Next(Leader.Log.Replica));
+            _leadership.Now += TimeSpan.FromSeconds(6);
+            Assert.Null(_voters.Next(Leader.Log.Replica));
+            _leadership.Have(new NodeStatusChanged(lost.Node, true, false, false));
+            Assert.Null(_voters.Next(Leader.Log.Replica));
+        }
+    }
+
+    [Fact]
+    public void Leaving_voter_is_replaced()
+    {
+        Settle();
+        var leaving = Group.Voters.First(voter => voter != Leader.Id);
+        _leadership.Have(new NodeStatusChanged(leaving.Node, true, false, true));
+        Settle();
+
+        Assert.True(Group.IsLearner(leaving));
+        Assert.Equal(5, Group.Voters.Length);
+        Assert.NotEqual(leaving, _voters.Successor(Leader.Log.Replica));
+    }
+
+    [Theory]
+    [InlineData("1,2", "", "2", "", true)]
+    [InlineData("1,2,3", "", "3", "", false)]
+    [InlineData("1,2,3", "4", "3", "", true)]
+    [InlineData("1,2,3", "", "2", "3", true)]
+    [InlineData("1,2,3,4", "", "4", "", true)]
+    [InlineData("1,2,3,4,5", "", "5", "", false)]
+    [InlineData("1,2,3", "", "1,2,3", "", false)]
+    public void Voter_is_removed_only_if_that_helps_the_quorum(string voters, string learners, string leaving, string away, bool isTooMany)
+    {
+        _leadership.Have([.. Numbers(leaving).Select(node => new NodeStatusChanged(node, true, false, true)), .. Numbers(away).Select(node => new NodeStatusChanged(node, false, false, false))]);
+        Assert.Equal(isTooMany, QuorumManager.IsOneVoteTooMany(new Raft.Membership(Numbers(voters).Select(Replica), Numbers(learners).Select(Replica)), _leadership.Committed));
+
+        static IEnumerable<int> Numbers(string list) => list.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(int.Parse);
+        static ReplicaId Replica(int node) => new(node);
+    }
+
+    [Fact]
+    public void No_voter_is_removed_when_all_nodes_leave()
+    {
+        Settle();
+        _leadership.Have([.. Enumerable.Range(1, 7).Select(node => new NodeStatusChanged(node, true, false, true))]);
+
+        Assert.Null(_voters.Next(Leader.Log.Replica));
+        Assert.Null(_voters.Successor(Leader.Log.Replica));
+    }
+
+    [Fact]
+    public void Node_with_an_empty_or_missing_directory_loses_its_former_membership()
+    {
+        Settle();
+        var voter = Group.Voters.First(voter => voter != Leader.Id);
+        var learner = Group.Learners[0];
+        _leadership.Have(FakeMetadataLeader.Registered(voter.Node) with { Incarnation = 1 }, new NodeRemoved(learner.Node));
+
+        Assert.Equal(new MembershipChange(ChangeKind.Remove, learner), _voters.Next(Leader.Log.Replica));
+        Advance();
+        Assert.Equal(new MembershipChange(ChangeKind.Remove, voter), _voters.Next(Leader.Log.Replica));
+        Advance();
+        Assert.Equal(new MembershipChange(ChangeKind.AddLearner, voter with { Incarnation = 1 }), _voters.Next(Leader.Log.Replica));
+    }
+
+    private void Settle()
+    {
+        for (var quiet = 0; quiet < 3; quiet++)
+        {
+            quiet = Advance() ? 0 : quiet;
+        }
+    }
+
+    /// <summary>Applies the next change, if any, and replicates it to all nodes.</summary>
+    private bool Advance()
+    {
+        var next = _voters.Next(Leader.Log.Replica);
+        if (next is { } change)
+        {
+            Leader.Change(change);
+        }
+
+        _world.Time.RunUntil(_world.Time.Now + 1_000);
+        return next is not null;
+    }
+}

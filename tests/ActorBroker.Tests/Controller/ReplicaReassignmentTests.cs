@@ -1,0 +1,374 @@
+using ActorBroker.Cluster;
+using ActorBroker.Controller;
+using ActorBroker.Controller.Balancing;
+using ActorBroker.Controller.Commands;
+using ActorBroker.Messages;
+
+namespace ActorBroker.Tests.Controller;
+
+/// <summary>Five nodes. At most four concurrent reassignments, two per node. A node that is offline for 15 minutes is lost.</summary>
+public sealed class ReplicaReassignmentTests
+{
+    private readonly FakeMetadataLeader _leadership = new(nodes: 5);
+    private readonly TopicCommands _topics;
+    private readonly ReassignmentManager _moves;
+
+    public ReplicaReassignmentTests()
+    {
+        _topics = new TopicCommands(_leadership);
+        _moves = new ReassignmentManager(_leadership);
+    }
+
+    [Theory]
+    [InlineData("1", "2,3", "1 > 1,2 > 3,2 > 2,3")]
+    [InlineData("1,2,3", "1,4,3", "1,2,3 > 1,4,3")]
+    [InlineData("1,2,3", "4,5", "1,2,3 > 1,2,4 > 1,5,4 > 5,4 > 4,5")]
+    [InlineData("1,2,3", "2", "1,2,3 > 1,2 > 2")]
+    [InlineData("1,2", "2,1", "2,1")]
+    public void Reassignment_changes_one_replica_at_a_time_and_never_drops_below_the_old_or_new_count(string from, string to, string way)
+    {
+        _leadership.HaveReplicated("orders", 1, Nodes(from));
+        List<string> seen = [];
+
+        Assert.Null(Reassign("orders", 0, Nodes(to)));
+        for (var step = 0; step < 10; step++)
+        {
+            seen.Add(Replicas("orders", 0));
+            Finish();
+        }
+
+        // The final order is set as soon as the replica set is right.
+        var expected = way.Split(" > ").Select(Sorted).Distinct().ToArray();
+        Assert.Equal(expected.Length, seen.Distinct().Count());
+        Assert.Equal(expected[0], Sorted(seen[0]));
+        Assert.All(seen, replicas => Assert.True(replicas.Split(',').Length >= Math.Min(from.Split(',').Length, to.Split(',').Length)));
+        Assert.Equal(to, Replicas("orders", 0));
+        Assert.Null(Reassignment.Of(_leadership.Committed, _leadership.Partition("orders", 0)));
+    }
+
+    [Theory]
+    [InlineData("1", 3)]
+    [InlineData("1,2,3", 1)]
+    [InlineData("1,2", 5)]
+    public void Replication_factor_change_uses_any_node_with_room_and_does_not_pin_the_topic(string from, int factor)
+    {
+        _leadership.HaveReplicated("orders", 6, Nodes(from));
+        for (var partition = 0; partition < 6; partition++)
+        {
+            Assert.Null(Reassign("orders", partition, [.. Enumerable.Repeat(-1, factor)]));
+        }
+
+        for (var round = 0; round < 30; round++)
+        {
+            Assert.InRange(_leadership.Committed.Partitions().Count(partition => partition.Move is not null), 0, 4);
+            Finish();
+        }
+
+        Assert.All(_leadership.Committed.Partitions(), partition => Assert.Equal((factor, true), (partition.Replicas.Length, partition.Placed is null)));
+        if (factor == 3)
+        {
+            Assert.InRange(_leadership.Committed.Loads().Where(load => load.Key > 1).Select(load => load.Value).Distinct().Count(), 1, 2);
+        }
+    }
+
+    [Theory]
+    [InlineData(1, "2")]
+    [InlineData(2, "2,3")]
+    [InlineData(4, "2,3,1,5")]
+    public void Replication_factor_change_keeps_manually_assigned_replicas(int factor, string left)
+    {
+        _leadership.HaveReplicated("orders", 1, 1, 2, 3);
+        Reassign("orders", 0, [2, 3, 1]);
+        Assert.Null(Reassign("orders", 0, [.. Enumerable.Repeat(-1, factor)]));
+        for (var step = 0; step < 4; step++)
+        {
+            Finish();
+        }
+
+        Assert.Equal(left, Replicas("orders", 0));
+        Assert.Equal(Nodes(left), _leadership.Partition("orders", 0).Placed!.Select(node => node.Value));
+    }
+
+    [Fact]
+    public void More_replicas_than_nodes_are_refused()
+    {
+        _leadership.HaveReplicated("orders", 1, 1);
+        Assert.Equal(ControllerError.InvalidAssignment, Reassign("orders", 0, [-1, -1, -1, -1, -1, -1])!.Error);
+        Assert.Equal(ControllerError.InvalidAssignment, Reassign("orders", 0, [1, -1])!.Error);
+        Assert.Equal(ControllerError.InvalidAssignment, Reassign("orders", 0, [1, 1])!.Error);
+    }
+
+    [Fact]
+    public void A_drained_node_gives_its_replicas_to_others_and_one_that_only_restarts_keeps_them()
+    {
+        _leadership.HaveReplicated("orders", 3, 1, 2, 3);
+        _leadership.Have(new NodeStatusChanged(2, true, IsDrained: false, IsLeaving: true));
+        Finish();
+        Assert.Equal(3, ReplicaCountOn(2));
+
+        _leadership.Have(new NodeStatusChanged(2, true, IsDrained: true, IsLeaving: false));
+        Tick();
+        _leadership.Commit();
+        Assert.Equal(2, _leadership.Committed.Partitions().Count(partition => partition.Move is { From.Value: 2, To.Value: 4 or 5 }));
+        for (var step = 0; step < 4; step++)
+        {
+            Finish();    // two at a time: the new replicas join, then the old ones leave
+        }
+
+        Assert.Equal(0, ReplicaCountOn(2));
+        Assert.All(_leadership.Committed.Partitions(), partition => Assert.Equal(3, partition.Replicas.Length));
+    }
+
+    [Fact]
+    public void Drained_node_keeps_replicas_that_no_other_node_can_take()
+    {
+        _leadership.HaveReplicated("orders", 1, 1, 2, 3, 4, 5);
+        _leadership.Have(new NodeStatusChanged(2, true, IsDrained: true, IsLeaving: false));
+        Finish();
+        Assert.Equal("1,2,3,4,5", Replicas("orders", 0));
+    }
+
+    [Fact]
+    public void Replicas_of_a_lost_node_are_rebuilt_after_a_delay_and_manual_assignments_are_restored()
+    {
+        _leadership.HaveReplicated("orders", 1, 1, 2, 3);
+        _leadership.HaveReplicated("payments", 1, 1, 2, 3);
+        Reassign("payments", 0, [1, 2, 3]);
+        _leadership.Have(new NodeStatusChanged(3, false, false, false));
+        Tick();
+        _leadership.Now += TimeSpan.FromMinutes(14);
+        Finish();
+        Assert.Equal(2, ReplicaCountOn(3));
+
+        _leadership.Now += TimeSpan.FromMinutes(1);
+        Finish();
+        Finish();
+        Assert.Equal(0, ReplicaCountOn(3));
+
+        _leadership.Have(new NodeStatusChanged(3, true, false, false));
+        Finish();
+        Finish();
+        Assert.Equal("1,2,3", Replicas("payments", 0));
+        Assert.DoesNotContain("3", Replicas("orders", 0), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("1,2", false)]
+    [InlineData("2,1", true)]
+    [InlineData("1,2,3,4", false)]
+    public void Partition_without_a_majority_is_never_reassigned(string replicas, bool isPlaced)
+    {
+        _leadership.HaveReplicated("orders", 1, Nodes(replicas));
+        _leadership.Have([.. Nodes(replicas)[^(Nodes(replicas).Length / 2)..].Select(node => new NodeStatusChanged(node, false, false, false))]);
+        if (isPlaced)
+        {
+            Reassign("orders", 0, [4, 5]);
+        }
+
+        Tick();
+        _leadership.Now += TimeSpan.FromMinutes(16);
+        Tick();
+        Assert.Empty(_leadership.Commit());
+
+        _leadership.Have([.. Nodes(replicas).Select(node => new NodeStatusChanged(node, true, false, false))]);
+        Finish();
+        Finish();
+        Assert.Equal(isPlaced, Replicas("orders", 0) != replicas);
+    }
+
+    [Fact]
+    public void Reassignments_waiting_for_lost_nodes_do_not_block_others()
+    {
+        _leadership.HaveReplicated("orders", 4, 1, 2);
+        for (var partition = 0; partition < 4; partition++)
+        {
+            Reassign("orders", partition, [1, 3]);
+        }
+
+        _leadership.HaveReplicated("payments", 1, 1, 3, 4);
+        _leadership.Have(new NodeStatusChanged(2, false, false, false));
+        Assert.Null(Reassign("payments", 0, [1, 3, 5]));
+        Assert.NotNull(_leadership.Partition("payments", 0).Move);
+    }
+
+    [Theory]
+    [InlineData("__consumer_offsets", true)]
+    [InlineData("__connect.main.descriptions", false)]
+    [InlineData("__schemas", false)]
+    public void Internal_topics_gain_replicas_when_nodes_have_joined_and_the_cluster_is_stable(string topic, bool isInternal)
+    {
+        _leadership.Have([.. Enumerable.Range(2, 4).Select(node => new NodeRemoved(node))]);
+        _leadership.Have(new TopicCreated(Guid.NewGuid(), topic, isInternal, [.. Enumerable.Repeat<int[]>([1], 6)], []));
+        _leadership.HaveReplicated("orders", 1, 1);
+        StayStableFor(TimeSpan.FromMinutes(2));
+        Assert.Equal(7, ReplicaCountOn(1));
+
+        _leadership.Have(FakeMetadataLeader.Registered(2), FakeMetadataLeader.Registered(3));
+        Tick();
+        Assert.Empty(_leadership.Proposed);
+        StayStableFor(TimeSpan.FromMinutes(2));
+        Assert.All(_leadership.Committed.Topics[topic].Partitions, partition => Assert.Equal(3, partition.Replicas.Length));
+        Assert.Single(_leadership.Partition("orders", 0).Replicas);
+    }
+
+    /// <summary>With two replicas, both nodes are needed.</summary>
+    [Fact]
+    public void Internal_topics_grow_past_two_replicas_despite_a_node_restart()
+    {
+        _leadership.Have([.. Enumerable.Range(4, 2).Select(node => new NodeRemoved(node))]);
+        _leadership.Have(new TopicCreated(Guid.NewGuid(), "__consumer_offsets", IsInternal: true, [[1, 2], [1]], []));
+
+        Tick();
+        _leadership.Commit();
+
+        Assert.Equal(new NodeId(3), _leadership.Partition("__consumer_offsets", 0).Move?.To);
+        Assert.Null(_leadership.Partition("__consumer_offsets", 1).Move);
+    }
+
+    [Theory]
+    [InlineData("1,2,3", "1,2")]
+    [InlineData("1,2,3,4,5", "1,2,4,5")]
+    public void Replicas_of_a_dropped_node_are_reassigned_immediately_or_wait_for_another_node(string replicas, string left)
+    {
+        var spare = 5 - Nodes(replicas).Length;
+        _leadership.HaveReplicated("orders", 1, Nodes(replicas));
+        _leadership.Have(new NodeStatusChanged(3, false, false, false, IsGivenUp: true));
+        Finish();
+        Finish();
+        Assert.Equal(0, ReplicaCountOn(3));
+        if (spare > 0)
+        {
+            Assert.Equal(Nodes(replicas).Length, _leadership.Partition("orders", 0).Replicas.Length);
+            return;
+        }
+
+        Assert.Equal(left, Replicas("orders", 0));
+        Finish();
+        Assert.Equal(left, Replicas("orders", 0));
+
+        _leadership.Have(FakeMetadataLeader.Registered(6));
+        Finish();
+        Assert.Equal(left + ",6", Replicas("orders", 0));
+        Assert.Null(_leadership.Partition("orders", 0).Placed);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_manually_assigned_partition_gets_its_replica_back_when_a_node_joins_after_a_decommission(bool isRemoved)
+    {
+        _leadership.Have(new NodeRemoved(4), new NodeRemoved(5));
+        _leadership.HaveReplicated("orders", 1, 1, 2, 3);
+        Assert.Null(Reassign("orders", 0, [1, 2, 3]));
+        _leadership.Have(new NodeStatusChanged(3, false, false, false, IsGivenUp: true));
+        StayStableFor(TimeSpan.FromSeconds(3));
+        Assert.Equal("1,2", Replicas("orders", 0));
+        _leadership.Have(isRemoved ? [new NodeRemoved(3)] : []);
+
+        _leadership.Have(FakeMetadataLeader.Registered(6), FakeMetadataLeader.Registered(7));
+        StayStableFor(TimeSpan.FromSeconds(5));
+        Assert.Equal("1,2,6", Replicas("orders", 0));
+        Assert.Null(Reassignment.Of(_leadership.Committed, _leadership.Partition("orders", 0)));
+
+        _leadership.Have(FakeMetadataLeader.Registered(3));
+        StayStableFor(TimeSpan.FromSeconds(5));
+        Assert.Equal("1,2,3", Replicas("orders", 0));
+    }
+
+    [Fact]
+    public void Reassignment_survives_losing_its_source_but_not_its_target()
+    {
+        var topic = _leadership.HaveReplicated("orders", 1, 1, 2, 3);
+        Reassign("orders", 0, [1, 2, 4]);
+        _leadership.Have(new NodeStatusChanged(3, false, false, false));
+        Tick();
+        Assert.Empty(_leadership.Proposed);
+
+        _leadership.Have(new NodeStatusChanged(4, false, false, false));
+        Tick();
+        Assert.Equal([new MoveCancelled(topic, 0, 1, MustWithdraw: true)], _leadership.Commit());
+    }
+
+    [Fact]
+    public void Only_the_current_leader_can_complete_a_reassignment()
+    {
+        var topic = _leadership.HaveReplicated("orders", 1, 1, 2, 3);
+        Reassign("orders", 0, [1, 2, 4]);
+        _leadership.Have(new LeadersElected(2, [new LedTopic(topic, [0], [2])]));
+
+        _moves.OnReady(new ReportReassignmentReady(new MoveFinished(topic, 0, 1, 1, 1)));
+        Assert.Empty(_leadership.Proposed);
+        _moves.OnReady(new ReportReassignmentReady(new MoveFinished(topic, 0, 1, 2, 2)));
+        _leadership.Commit();
+
+        Assert.Equal(("1,2,4", 2, 2), (Replicas("orders", 0), _leadership.Partition("orders", 0).Leader.Value, _leadership.Partition("orders", 0).Epoch.Value));
+    }
+
+    [Fact]
+    public void Cancelled_reassignment_keeps_the_current_replicas()
+    {
+        _leadership.HaveReplicated("orders", 1, 1, 2, 3);
+        Reassign("orders", 0, [1, 4, 5]);
+        Finish();
+        var halfway = Replicas("orders", 0);
+
+        Assert.Null(Reassign("orders", 0, []));
+        Finish();
+        Finish();
+
+        Assert.Equal(halfway, Replicas("orders", 0));
+        Assert.Equal(ControllerError.NoMoveUnderWay, Reassign("orders", 0, [])!.Error);
+    }
+
+    private MoveRefusal? Reassign(string topic, int partition, int[] nodes)
+    {
+        _moves.Reassign(
+            new MovePartitions(new RequestId(1, 0), [new PartitionTarget(new TopicPartition(topic, partition), [.. nodes.Select(node => new NodeId(node))])]),
+            FakeMetadataLeader.Sender,
+            _topics.WrongReplicas);
+        _leadership.Commit();
+        return Assert.Single(_leadership.OneReply<MovesPlanned>().Refusals);
+    }
+
+    /// <summary>Starts and completes every possible reassignment. A leader that is removed is succeeded by the first remaining replica.</summary>
+    private void Finish()
+    {
+        Tick();
+        _leadership.Commit();
+        foreach (var topic in _leadership.Committed.Topics.Values)
+        {
+            foreach (var partition in topic.Partitions.Where(partition => partition.Move is not null))
+            {
+                var move = partition.Move!;
+                var leader = partition.Leader != move.From ? partition.Leader : partition.Replicas.Append(move.To).First(node => node != move.From && node != NodeId.None);
+                var epoch = partition.Epoch.Value + (leader == partition.Leader ? 0 : 1);
+                _moves.OnReady(new ReportReassignmentReady(new MoveFinished(topic.Id, partition.Number, move.Number, epoch, leader.Value)));
+            }
+        }
+
+        _leadership.Commit();
+    }
+
+    private void StayStableFor(TimeSpan time)
+    {
+        for (var end = _leadership.Now + time; _leadership.Now < end;)
+        {
+            Assert.InRange(_leadership.Committed.Partitions().Count(partition => partition.Move is not null), 0, 2);    // of one node
+            Finish();
+        }
+    }
+
+    private void Tick()
+    {
+        _leadership.Now += TimeSpan.FromSeconds(1);
+        _moves.OnTick();
+    }
+
+    private int ReplicaCountOn(int node) => _leadership.Committed.Partitions().Count(partition => partition.Replicas.Contains(new NodeId(node)));
+
+    private string Replicas(string topic, int partition) => string.Join(',', _leadership.Partition(topic, partition).Replicas);
+
+    private static int[] Nodes(string list) => [.. list.Split(',').Select(int.Parse)];
+
+    private static string Sorted(string list) => string.Join(',', Nodes(list).Order());
+}
